@@ -32,7 +32,7 @@ internal sealed record PeerVersion(MemberId Member, string Version) : INodeMessa
 internal sealed record PeerDisconnected(MemberId Member) : INodeMessage;
 
 /// <summary>Published by the transport, repeatedly: there is no connection to the peer, and dialing has failed at all of its addresses.</summary>
-/// <param name="IsStranger">A process responds there, and the handshake fails for another reason than dates.</param>
+/// <param name="IsStranger">A process responds there, and the handshake fails for anything but its dates.</param>
 internal sealed record PeerDown(MemberId Member, bool IsStranger = false) : INodeMessage;
 
 /// <summary>Published by the transport: a peer has refused this process, because another runs as this member.</summary>

@@ -75,7 +75,8 @@ public sealed class TestAuthority : IDisposable
         bool isServer = true,
         bool isClient = true,
         X500DistinguishedName? subject = null,
-        string? usage = null)
+        string? usage = null,
+        DateTimeOffset? validFrom = null)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject ?? new X500DistinguishedName($"O=specs, CN={commonName}"), key, HashAlgorithmName.SHA256);
@@ -86,7 +87,8 @@ public sealed class TestAuthority : IDisposable
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
         byte[] serial = [0x10, ++_serial];
-        using X509Certificate2 issued = request.Create(_certificate, Yesterday, Yesterday + (validFor ?? TimeSpan.FromDays(365)), serial);
+        var start = validFrom ?? Yesterday;
+        using var issued = request.Create(_certificate, start, start + (validFor ?? TimeSpan.FromDays(365)), serial);
         string path = System.IO.Path.Combine(_directory, fileName ?? commonName);
         File.WriteAllText(path + "-key.pem", key.ExportPkcs8PrivateKeyPem());
         File.WriteAllText(path + ".pem", issued.ExportCertificatePem());

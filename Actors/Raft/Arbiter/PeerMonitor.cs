@@ -43,7 +43,7 @@ internal sealed class PeerMonitor(RaftSettings settings)
 
     /// <summary>
     /// Something else has responded in the place of a peer that this launch has not met. The pair
-    /// may have been created again, which retires no record. Only a wrong clock is known to be harmless.
+    /// may have been created again, which retires no record. Only wrong dates at the peer are taken for harmless.
     /// </summary>
     public bool IsReplaced { get; private set; }
 

@@ -41,6 +41,9 @@ internal static class TlsFailure
         reason.Contains("x509: certificate has expired or is not yet valid", StringComparison.Ordinal)
         || reason.Contains("remote error: tls: expired certificate", StringComparison.Ordinal);
 
+    /// <summary>Whether this side has refused a certificate that begins after the time of its own clock.</summary>
+    public static bool IsNotYetValid(string reason) => reason.Contains("Z is before ", StringComparison.Ordinal);
+
     public static string TextOf(Exception error) => KnownTextOf(error) ?? error.GetBaseException().Message;
 
     /// <summary>Null if the error has no Go equivalent.</summary>

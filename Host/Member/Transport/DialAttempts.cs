@@ -38,5 +38,5 @@ internal sealed class DialAttempts(Action<DialResult> done)
 }
 
 /// <summary>The result of a dial. It has neither connected nor failed if the peer has promised to connect instead.</summary>
-/// <param name="HasRefused">A process has responded, and the handshake failed for another reason than dates.</param>
+/// <param name="HasRefused">A process has responded, and the handshake failed for anything but its dates.</param>
 internal sealed record DialResult(bool HasConnected = false, string? Failure = null, bool HasRefused = false);

@@ -75,9 +75,8 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
             }
             catch (Exception failure) when (IsExpected(failure))
             {
-                // A wrong clock at one machine must not look like another cluster, which would stop the whole pair.
                 var reason = setup.ReasonOf(failure);
-                hasRefused &= !TlsFailure.IsAboutDates(reason);
+                hasRefused &= !PeerHasWrongDates(reason);
                 attempts.End(new DialResult(Failure: $"dial {url}: {reason}", HasRefused: hasRefused));
                 return;
             }
@@ -89,6 +88,13 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
             }
         }
     }
+
+    /// <summary>
+    /// A peer with a wrong clock or an expired certificate must not look like another cluster, which would stop the
+    /// whole pair. But a machine that returns with such a fault of its own would serve beside its replacement.
+    /// </summary>
+    private bool PeerHasWrongDates(string reason) =>
+        TlsFailure.IsAboutDates(reason) && !TlsFailure.IsNotYetValid(reason) && setup.Tls?.OwnFault() is null;
 
     /// <returns>Null if a peer of release 0.1.0 declines because it is dialing this member.</returns>
     private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery, ref bool hasRefused)

@@ -92,6 +92,7 @@ internal sealed class PeerListener(
             Stream stream = new NetworkStream(socket, ownsSocket: false);
             if (isTls)
             {
+                RefusePlainMember(socket);
                 stream = Secure(stream, caller);
             }
 
@@ -152,6 +153,18 @@ internal sealed class PeerListener(
             {
                 _pending.Remove(socket);
             }
+        }
+    }
+
+    // A connection that only closes looks like a port forwarder for a dead process. The member of a replaced pair
+    // would then serve beside this cluster.
+    private static void RefusePlainMember(Socket socket)
+    {
+        Span<byte> start = stackalloc byte[StartBytes];
+        if (socket.Receive(start, SocketFlags.Peek) == StartBytes && HandshakeRequest.IsBegunBy(start))
+        {
+            socket.Send(HandshakeResponse.Refused("the member expects TLS, but was dialed at http://").ToBytes());
+            throw new IOException("tls: first record does not look like a TLS handshake");
         }
     }
 
