@@ -174,7 +174,7 @@ public sealed class BackupClusterSpec : IDisposable
         var (revision, value) = (0L, new byte[valueBytes]);
         for (var i = 0; i < count; i++)
         {
-            Random.Shared.NextBytes(value);
+            new Random(i).NextBytes(value);
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"key/{i}"), Value = ByteString.CopyFrom(value) };
             revision = (await client.UntilDoneAsync(EtcdMethods.Put, put, Timeout)).Header.Revision;
         }

@@ -91,7 +91,7 @@ public sealed class LoadMeterSpec
     public async Task Observing_messages_allocates_nothing()
     {
         const int Messages = 100_000;
-        var meter = new LoadMeter(static _ => "", TimeProvider.System, Random.Shared);
+        var meter = new LoadMeter(static _ => "", TimeProvider.System, new Random(1));
         long allocated = -1;
         var table = new GrpcMethodTable(new MetricRegistry()).Add("etcdserverpb.KV", "Put", GrpcMethodType.Unary, call =>
         {
