@@ -78,10 +78,12 @@ internal sealed partial class MvccStore
     {
         var continues = true;
         var hasPuts = false;
+        var ahead = new ReadAhead();
         foreach (var segment in _staged)
         {
             for (var offset = Segment.HeaderSize; offset < segment.Length; offset += segment.UncheckedFrameAt(offset).Length)
             {
+                ahead.MoveTo(segment, offset);
                 var frame = segment.FrameAt(offset);
                 var kv = KeyValue.Parse(frame.Payload);
                 var (before, _) = StateOf(_index.Tree.Find(kv.Key));
@@ -104,10 +106,12 @@ internal sealed partial class MvccStore
     public void CommitStaged(long revision, long compactRevision, Action<Bytes, LeaseId, LeaseId> leaseChanged)
     {
         TakeSegments(_segments.AddRange(_staged));
+        var ahead = new ReadAhead();
         foreach (var segment in _staged)
         {
             for (var offset = Segment.HeaderSize; offset < segment.Length; offset += segment.UncheckedFrameAt(offset).Length)
             {
+                ahead.MoveTo(segment, offset);
                 Link(segment, offset, leaseChanged);
             }
 
