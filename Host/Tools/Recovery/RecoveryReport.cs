@@ -125,6 +125,14 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
                 : "a snapshot has no v2 keys";
         }
 
+        // A snapshot does not mark the placeholders, which the replay of a standby's other sources reports.
+        if (Plan.Chosen is { Kind: SourceKind.Snapshot, IsStandby: true }
+            && state.Leases.Records.Any(static lease => lease.TtlSeconds == StandbyLeases.PlaceholderTtlSeconds))
+        {
+            yield return "leases whose TTL the standby had not copied yet get one hour. "
+                + "If a holder has gone, free its keys with 'etcdctl lease revoke'";
+        }
+
         if (!state.Alarms.IsEmpty)
         {
             yield return state.Alarms.Any(Fence.IsFence)

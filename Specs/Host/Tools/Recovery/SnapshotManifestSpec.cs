@@ -1,4 +1,5 @@
 using ActorEtcd.Apply;
+using ActorEtcd.Host.Tools.Recovery;
 using ActorEtcd.Host.Tools.Recovery.Planning;
 using ActorEtcd.Host.Tools.Recovery.Sources;
 using ActorEtcd.Host.Tools.Restore;
@@ -40,6 +41,17 @@ public sealed class SnapshotManifestSpec
         _store.Apply(AppliedStore.Put("a", "2"));
         var facts = Describe(Export().Select(bucket => bucket.Name == kept.Name ? kept : bucket));
         Assert.Equal((0UL, null, 0UL), (facts.Log.ClusterId, facts.Log.Terms, facts.Record));
+    }
+
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(StandbyLeases.PlaceholderTtlSeconds, true)]
+    public void Snapshot_of_a_standby_warns_of_leases_that_may_be_placeholders(long ttl, bool warns)
+    {
+        _store.Apply(new LeaseGrantRequest(new LeaseId(1), ttl));
+        var facts = Describe(Export()) with { Standby = new(StandbyPhase.Following, 8) };
+        var plan = new RecoveryReport([facts], new(facts, ""), _store.Applier, Revision: 2).PlanText();
+        Assert.Equal(warns, plan.Contains("get one hour", StringComparison.Ordinal));
     }
 
     private static SourceFacts Describe(IEnumerable<BboltBucket> buckets)
