@@ -35,7 +35,7 @@ internal static class Coverage
             || (one.HasKeysOf(other, other.Revision) == true && !other.HasV2Data);
         var hasAccess = one.Access.Version >= other.Access.Version && (one.Access == other.Access || hasEntry
             || (one.CommittedRevision, one.Access.Version).CompareTo((other.Revision, other.Access.Version)) > 0);
-        return (hasEntry || isLater || one.Follows(other) || other.Follows(one))
+        return (hasEntry || isLater || one.Follows(other) || other.Follows(one)) && !one.IsOtherClusterThan(other)
             && one.Revision >= other.Revision && hasKeys && hasAccess;
     }
 }

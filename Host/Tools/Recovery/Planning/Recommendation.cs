@@ -26,5 +26,9 @@ internal static class Recommendation
     private static bool IsStranger(SourceFacts one, SourceFacts[] all) => !one.Addresses.IsEmpty
         && !all.Any(named => named.Kind == SourceKind.Directory && one.Covers(named))
         && all.Where(other => !other.Addresses.IsEmpty && !other.Addresses.Intersect(one.Addresses).Any())
-            .Any(other => one.Origin?.Replaced.Any(log => log.ClusterId == other.Log.ClusterId) != true);
+            .Any(other => !ExplainsOtherAddresses(one, other));
+
+    private static bool ExplainsOtherAddresses(SourceFacts one, SourceFacts other)
+        => one.Follows(other) || other.Follows(one) || (one.Origin?.Replaced ?? []).Any(log =>
+            log.ClusterId == other.Log.ClusterId || (other.IsStandby && log.ClusterId == other.ReportedClusterId));
 }

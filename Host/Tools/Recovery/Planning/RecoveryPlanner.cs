@@ -76,8 +76,10 @@ internal sealed class RecoveryPlanner
     }
 
     // Of several sources with one log, only the furthest is replayed, and so has a state to compare.
+    // A snapshot must not link an idle cluster to the copy that was made from it.
     private bool Reaches(SourceFacts one, SourceFacts other) => one.Covers(other) || _current.Any(via =>
-        one.Log.SharedWith(other.Log) is null && via.Damage.IsEmpty && one.Covers(via) && via.Covers(other));
+        one.Log.SharedWith(other.Log) is null && via.Damage.IsEmpty && one.Covers(via) && via.Covers(other)
+        && (via.Log.ClusterId == other.Log.ClusterId || !one.IsOtherClusterThan(other)));
 
     // A replay to an earlier state ends too soon to be compared with a standby or a snapshot, and needs neither.
     private bool IsNeedless(SourceFacts source) => _current.Any(one => _request.IsWithin(one)
@@ -98,8 +100,13 @@ internal sealed class RecoveryPlanner
     // A cluster commits nothing while a quorum is stopped, but images of its disks do. They begin with a cold start.
     private bool MayBeImageOf(SourceFacts earlier, SourceFacts later)
     {
-        var wentOn = later.Follows(earlier) || (later.Log.LastTerm > earlier.Log.LastTerm && !earlier.Follows(later)
-            && later.Log.CommitIndex > (later.Log.SharedWith(earlier.Log) ?? 0));
+        var (log, shared) = (later.Log, later.Log.SharedWith(earlier.Log));
+
+        // Only a nonce proves that an equal term had the same leader: a restored copy counts its terms anew.
+        var hasLaterLeader = log.LastTerm > earlier.Log.LastTerm
+            ? log.CommitIndex > (shared ?? 0)
+            : shared is null && log.LastTerm == earlier.Log.LastTerm && log.CommitIndex > earlier.Log.LastIndex;
+        var wentOn = later.Follows(earlier) || (hasLaterLeader && !earlier.Follows(later));
         var hasSameState = later.Hash is not null
             && (later.Hash, later.Revision, later.Access) == (earlier.Hash, earlier.Revision, earlier.Access);
         var keptRunning = _sources.Any(backup => backup.RunningSinceTerm <= backup.Log.LastTermSharedWith(earlier.Log)

@@ -107,6 +107,12 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>A revision that is known to be committed. An entry makes at most one.</summary>
     public long CommittedRevision => Revision - (Log.LastIndex - Log.CommitIndex);
 
-    public bool Follows(SourceFacts other) => IsStandby && !other.IsStandby
-        && Standby!.SourceClusterId == (other.Standby?.ReportedClusterId(other.Log.ClusterId) ?? other.Log.ClusterId);
+    public ulong ReportedClusterId => Standby?.ReportedClusterId(Log.ClusterId) ?? Log.ClusterId;
+
+    public bool Follows(SourceFacts other)
+        => IsStandby && !other.IsStandby && ReportedClusterId == other.ReportedClusterId;
+
+    /// <summary>Whether their ids prove two clusters. A standby counts as its source until it is detached.</summary>
+    public bool IsOtherClusterThan(SourceFacts other) => Log.ClusterId != 0 && other.Log.ClusterId != 0
+        && Log.ClusterId != other.Log.ClusterId && ReportedClusterId != other.ReportedClusterId;
 }

@@ -360,6 +360,19 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Fact]
+    public void Addresses_of_a_standby_do_not_prevent_a_recommendation()
+    {
+        var standby = Standby("AAA") with { Kind = SourceKind.Snapshot, Addresses = ["s1"] };
+        var next = ReplacementOf(Member(1, "aaa"));
+        Assert.Equal(standby.Name, RecommendedWith(Source("db", SourceKind.Snapshot, "aa")));
+        Assert.Equal("t1", RecommendedWith(Timeline(1, "aaaa")));
+        Assert.Equal(next.Name, RecommendedWith(next));
+        Assert.Null(RecommendedWith(next with { Origin = null }));
+
+        string? RecommendedWith(SourceFacts one) => Plan(standby, one with { Addresses = ["m1"] }).Recommended?.Name;
+    }
+
+    [Fact]
     public void Deposed_leader_of_etcd_is_not_recommended_for_its_unacknowledged_writes()
     {
         var ofEtcd = Sources("aa|aaaa aab|b", "").Select(one => one with { Log = one.Log with { Terms = null } });
@@ -386,6 +399,35 @@ public sealed class RecoveryPlannerSpec
         SourceFacts[] snapshots = [Snapshot("aabbb"), Source("db", SourceKind.Snapshot, "aabbb")];
         var plans = seconds.SelectMany(_ => snapshots, (one, db) => Plan(Hashed(Member(1, "aa|a")), Hashed(one), db));
         Assert.All(plans, static plan => Assert.Null(plan.Chosen ?? plan.Recommended));
+    }
+
+    [Fact]
+    public void Copy_with_another_cluster_id_does_not_win_through_the_state_that_it_was_made_from()
+    {
+        var (idle, copy) = (Hashed(Member(1, "aa")), Hashed(Timeline(2, "aaaa")));
+        copy = copy with { Log = copy.Log with { ClusterId = 8 } };
+        var detached = Hashed(Standby("aaaa")) with
+        {
+            Name = "detached",
+            Standby = new(StandbyPhase.Promoted, 7) { Attempt = StandbyState.DetachAttempt },
+        };
+        SourceFacts[][] cases =
+        [
+            [idle, Snapshot("aa"), copy],
+            [Hashed(Timeline(1, "aa")), Snapshot("aa"), copy],
+            [idle with { Log = idle.Log with { Terms = null } }, copy],
+            [idle, Hashed(Standby("aa")), detached],
+        ];
+        Assert.All(cases, static sources => AssertAsks(Unproved, sources));
+    }
+
+    [Fact]
+    public void Snapshot_that_passes_a_quorum_in_the_same_term_needs_a_choice_unless_it_has_the_nonce()
+    {
+        SourceFacts[] quorum = [.. Sources("aa aa", "").Select(Hashed)];
+        AssertAsks(MayBeImage, [.. quorum, Snapshot("aaa")]);
+        Assert.Equal("m1", Plan([.. quorum, Snapshot("aa")]).Chosen?.Name);
+        Assert.Equal("db", Plan([.. quorum, Source("db", SourceKind.Snapshot, "aaa")]).Chosen?.Name);
     }
 
     [Fact]
