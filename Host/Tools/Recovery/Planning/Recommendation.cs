@@ -17,7 +17,9 @@ internal static class Recommendation
     // A leader that lost its quorum can have the highest revision through writes that nobody acknowledged.
     private static bool IsAhead(SourceFacts one, SourceFacts other)
     {
-        var isLaterTerm = one.Log.ClusterId == other.Log.ClusterId && one.Log.LastTerm > other.Log.LastTerm;
+        // Equal flags give a standby the id of its source, but it counts its own terms.
+        var isLaterTerm = (one.Log.ClusterId, one.IsStandby) == (other.Log.ClusterId, other.IsStandby)
+            && one.Log.LastTerm > other.Log.LastTerm;
         return !one.Log.HasForkedFrom(other.Log)
             && (isLaterTerm ? one.Revision >= other.CommittedRevision : one.CommittedRevision > other.Revision);
     }

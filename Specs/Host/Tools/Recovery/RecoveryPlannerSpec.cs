@@ -373,6 +373,13 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Fact]
+    public void Later_term_is_not_recommended_over_a_standby_with_the_same_id_and_later_users()
+    {
+        var standby = Standby("AAA") with { Log = Member(9, "AAA").Log, Access = (1, 1) };
+        Assert.Null(Plan(Member(1, "aab"), standby).Recommended);
+    }
+
+    [Fact]
     public void Deposed_leader_of_etcd_is_not_recommended_for_its_unacknowledged_writes()
     {
         var ofEtcd = Sources("aa|aaaa aab|b", "").Select(one => one with { Log = one.Log with { Terms = null } });
