@@ -13,7 +13,6 @@ internal sealed class Registration(
     private FollowedHealth? _health;
     private EndpointRecord[] _addresses = [];
     private bool _mayHaveCallers;
-    private bool _mayHavePredecessors;
     private IEtcdKeptLease? _newest;
 
     /// <summary>
@@ -47,7 +46,7 @@ internal sealed class Registration(
         if (!wanted.SequenceEqual(_addresses))
         {
             await WithdrawAsync().ConfigureAwait(false);
-            (_addresses, _mayHavePredecessors) = (wanted, true);
+            _addresses = wanted;
         }
 
         if (problem is not null)
@@ -104,14 +103,6 @@ internal sealed class Registration(
     /// <summary>Writes the keys, and returns when they must be written again.</summary>
     private async Task HoldAsync(CancellationToken stop)
     {
-        // Only once, or two machines with the same private address would delete each other's keys without end.
-        if (_mayHavePredecessors)
-        {
-            await new Predecessors(etcd, KeyNames.Folder(options.Prefix), target, Log).DeleteAsync(_addresses, stop)
-                .ConfigureAwait(false);
-            _mayHavePredecessors = false;
-        }
-
         if (_newest is null || _newest.Lost.IsCancellationRequested)
         {
             _newest = await etcd.GrantLeaseAsync(options.TimeToLive, stop).ConfigureAwait(false);
@@ -120,8 +111,8 @@ internal sealed class Registration(
         using var held = CancellationTokenSource.CreateLinkedTokenSource(stop, _newest.Lost);
         try
         {
-            await RegisterAsync(_newest, held.Token).ConfigureAwait(false);
-            await FirstAsync(_addresses.Select(DeletionOf), held.Token).ConfigureAwait(false);
+            var claims = await RegisterAsync(_newest, held.Token).ConfigureAwait(false);
+            await FirstAsync(claims.SelectMany(WatchesOf), held.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (held.IsCancellationRequested)
         {
@@ -134,7 +125,8 @@ internal sealed class Registration(
             throw;
         }
 
-        Func<CancellationToken, Task> DeletionOf(EndpointRecord address) => token => DeletionAsync(address, token);
+        Func<CancellationToken, Task>[] WatchesOf(AddressClaim claim)
+            => [token => DeletionAsync(claim.Own, token), token => ShareAsync(claim, token)];
     }
 
     /// <summary>Revoking deletes the keys, unless a successor at the same address has taken them.</summary>
@@ -145,15 +137,16 @@ internal sealed class Registration(
         return ReleaseAsync(leases.OfType<IEtcdKeptLease>().Distinct());
     }
 
-    private async Task RegisterAsync(IEtcdKeptLease lease, CancellationToken cancellationToken)
+    private async Task<AddressClaim[]> RegisterAsync(IEtcdKeptLease lease, CancellationToken cancellationToken)
     {
         _mayHaveCallers = true;
         var puts = _addresses.Aggregate(
             etcd.Transaction(), (txn, address) => txn.ThenPut(address.KeyBelow(target), address.ToJson(), lease.Id));
-        await puts.CommitAsync(cancellationToken).ConfigureAwait(false);
+        var written = await puts.CommitAsync(cancellationToken).ConfigureAwait(false);
         var keys = string.Join(", ", _addresses.Select(address => address.KeyBelow(target)));
         Log.LogInformation("registered this instance as {Keys}", keys);
         await ReplaceHoldingAsync(lease).ConfigureAwait(false);
+        return [.. _addresses.Select(own => new AddressClaim(own, own.KeyBelow(target), written.Revision, lease.Id))];
     }
 
     private Task ReplaceHoldingAsync(IEtcdKeptLease lease)
@@ -161,6 +154,26 @@ internal sealed class Registration(
         var former = _holding;
         _holding = lease;
         return former is null || former == lease ? Task.CompletedTask : ReleaseAsync([former]);
+    }
+
+    private async Task ShareAsync(AddressClaim claim, CancellationToken held)
+    {
+        var folder = KeyNames.Folder(options.Prefix);
+        try
+        {
+            await claim.ShareWhenContestedAsync(etcd, folder, held).ConfigureAwait(false);
+        }
+        catch (EtcdException failure) when (failure.Error == EtcdError.PermissionDenied)
+        {
+            Log.LogInformation(
+                "if another running service also binds {Address}, grant read permission on {Prefix}, or callers drop "
+                + "this instance",
+                claim.Own.Address,
+                folder);
+        }
+
+        // Registering again would claim the address back, and the two would take turns without end.
+        await Task.Delay(Timeout.InfiniteTimeSpan, Time, held).ConfigureAwait(false);
     }
 
     /// <summary>Waits until the address's key is missing.</summary>

@@ -148,7 +148,7 @@ internal sealed class ServiceInstances(ServiceInstances.Claims claims)
 
         public bool IsTaken { get; set; }
 
-        // A successor deletes the entries of crashed instances, but may lack the permission. Without owners, only the
+        // An earlier owner that still runs gives up its claim, and so is found again. Without owners, only the
         // fallback yields, and not to a service that it has run beside: the two may share a proxy.
         public bool YieldsTo(Entry other)
         {

@@ -2,7 +2,6 @@ using System.Net;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Host.ServiceDiscovery;
-using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;
@@ -14,6 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.ServiceDiscovery;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -194,55 +194,65 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
     }
 
     [Fact]
-    public async Task Successor_deletes_only_the_entries_of_other_processes_at_its_address()
+    public async Task Entries_of_others_at_a_bound_address_are_not_deleted()
     {
-        var (builder, context) = (OwnerBuilder(), new HostContext());
-        builder.Services.AddSingleton(context);
-        await PutAsync("crashed", owner: "other");
-        await PutAsync("go");
-        await PutAsync("neighbour", port: 2);
-        await PutAsync("own", context.Id);
-        await Etcd.PutAsync($"{_prefix}/old/static", $$"""{"Addr":"{{Address}}"}""");
+        await PutAsync("old/dotnet", owner: "other");
+        await PutAsync("old/go", owner: null);
 
-        await builder.RunAsync(_ => RegisteredAsync(Address, "neighbour", "own", "static"));
-
-        await RegisteredAsync("neighbour", "own", "static");
+        await OwnerBuilder().RunAsync(_ => RegisteredAsync(Address, "dotnet", "go"));
     }
 
     [Fact]
-    public Task Instance_that_writes_its_key_again_deletes_nothing() => OwnerBuilder().RunAsync(async _ =>
+    public Task Running_instance_is_found_although_a_later_owner_has_its_address()
     {
-        await RegisteredAsync(Address);
-        await PutAsync("alive", owner: "other");
+        var builder = OwnerBuilder();
+        builder.Services.AddEtcdServiceDiscovery(_prefix);
+        return builder.RunAsync(async services =>
+        {
+            await RegisteredAsync(Address);
 
-        Assert.True(await Etcd.DeleteAsync($"{_prefix}/cart/http/{Address}"));
+            await PutAsync("basket/1", owner: "other");
 
-        await RegisteredAsync(Address, "alive");
-    });
+            var resolver = services.GetRequiredService<ServiceEndpointResolver>();
+            await FoundAsync("http://basket");
+            await FoundAsync("http://cart");
+            await FoundAsync("http://basket");
 
-    [Fact]
-    public async Task Instance_behind_a_proxy_deletes_nothing()
-    {
-        await PutAsync("proxy", owner: "other");
-
-        await Builder().RunAsync(_ => RegisteredAsync(Address, "proxy"));
+            Task FoundAsync(string url) => Poll.UntilAsync(url, Application.WaitTimeout, async () =>
+                (await resolver.GetEndpointsAsync(url, default)).Endpoints.Count == 1);
+        });
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Entry_that_has_moved_or_may_not_be_deleted_stays_beside_the_registration(bool isDenied)
+    [InlineData("other", 1, 6, true)]
+    [InlineData("other", 1, 4, false)]
+    [InlineData("other", 2, 6, false)]
+    [InlineData("us", 1, 6, false)]
+    [InlineData(null, 1, 6, false)]
+    public void Claim_is_contested_only_by_a_later_owner(string? owner, int port, long revision, bool expected)
     {
-        await PutAsync("go");
-        var builder = OwnerBuilder();
-        builder.Services.AddSingleton<IEtcd>(new InterceptedDeletion(
-            Etcd, () => isDenied ? throw new EtcdException(EtcdError.PermissionDenied) : PutAsync("go", port: 2)));
+        var own = new EndpointRecord("http", "a", 1) { Owner = "us" };
+        var value = (own with { Owner = owner, Port = port }).ToJson();
+        var put = new EtcdEvent(IsDelete: false, new EtcdEntry("key", value, revision, revision, 1, default));
 
-        await builder.RunAsync(_ => RegisteredAsync(Address, "go"));
+        Assert.Equal(expected, new AddressClaim(own, "own", Revision: 5, default).IsContestedBy(put));
     }
 
-    private Task<LeaseId> PutAsync(string instance, string? owner = null, int port = 1) => Etcd.PutExpiringAsync(
-        $"{_prefix}/old/{instance}", new EndpointRecord(null, "127.0.0.1", port) { Owner = owner }.ToJson(), Hour);
+    [Fact]
+    public async Task Claim_leaves_its_key_to_the_instance_that_has_overwritten_it()
+    {
+        var own = new EndpointRecord(null, "127.0.0.1", 1) { Owner = "us" };
+        var key = $"{_prefix}/cart/1";
+        var claim = new AddressClaim(own, key, await Etcd.PutAsync(key, own.ToJson()), default);
+        var successor = await PutAsync("cart/1", owner: "other");
+
+        await claim.ShareWhenContestedAsync(Etcd, _prefix, default).WaitAsync(Application.WaitTimeout);
+
+        Assert.Equal(successor, (await Etcd.GetAsync(key))!.Lease);
+    }
+
+    private Task<LeaseId> PutAsync(string key, string? owner) => Etcd.PutExpiringAsync(
+        $"{_prefix}/{key}", new EndpointRecord(null, "127.0.0.1", 1) { Owner = owner }.ToJson(), Hour);
 
     /// <summary>An application that has <see cref="Address"/> to itself.</summary>
     private HostApplicationBuilder OwnerBuilder()
@@ -302,16 +312,6 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
         public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
-    }
-
-    private sealed class InterceptedDeletion(Etcd inner, Func<Task> before) : DelegatingEtcd(inner)
-    {
-        public override async Task<EtcdTransactionResult> CommitAsync(
-            TxnRequest request, CancellationToken cancellationToken = default)
-        {
-            await (request.Success is [DeleteRangeRequest] ? before() : Task.CompletedTask);
-            return await base.CommitAsync(request, cancellationToken);
-        }
     }
 
     private sealed class SilentEtcd(Etcd inner) : DelegatingEtcd(inner)
