@@ -88,8 +88,14 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
         var loggers = services.GetService<ILoggerFactory>();
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
         using var aborted = CancellationTokenSource.CreateLinkedTokenSource(stopping, _startAborted);
+
+        // Autofac holds one lock while it creates any singleton. A listener that resolves a service on another thread
+        // would wait for this one, and this one for the listener.
+        var unloaded = Providers.Where(static provider => !provider.IsStarted).ToList();
+        unloaded.ForEach(static provider => provider.DeferReloads());
         Task.WhenAll(Providers.Select(provider => provider.AttachAsync(Store, loggers)))
             .Observed().WaitAsync(aborted.Token).GetAwaiter().GetResult();
+        unloaded.ForEach(static provider => provider.ResumeReloads());
         return this;
     }
 

@@ -48,6 +48,8 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     private ActorSystem? _system;
     private IConfigurationContent _content = ContentOf(source);
     private bool _isConfigured;
+    private bool _defersReloads;
+    private long? _deferredRevision;
 
     public bool IsStarted { get; private set; }
 
@@ -112,6 +114,23 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         return IsStarted
             ? Task.CompletedTask
             : StartAsync(source.Endpoints is null ? source.Store ?? etcd() : Connect());
+    }
+
+    /// <summary>New values take effect, but listeners learn of them only in <see cref="ResumeReloads"/>.</summary>
+    public void DeferReloads() => _defersReloads = true;
+
+    public void ResumeReloads()
+    {
+        long? deferred;
+        lock (_content)
+        {
+            (deferred, _deferredRevision, _defersReloads) = (_deferredRevision, null, false);
+        }
+
+        if (deferred is { } revision)
+        {
+            Notify(revision);
+        }
     }
 
     public void Dispose()
@@ -266,6 +285,20 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         }
 
         Data = settings;
+        lock (_content)
+        {
+            if (_defersReloads)
+            {
+                _deferredRevision = revision;
+                return;
+            }
+        }
+
+        Notify(revision);
+    }
+
+    private void Notify(long revision)
+    {
         try
         {
             OnReload();

@@ -228,6 +228,31 @@ public sealed class HostingConventionsSpec : IDisposable
     }
 
     [Fact]
+    public async Task First_reload_may_use_a_container_that_creates_all_singletons_under_one_lock()
+    {
+        await using var store = Application.Start(_data);
+        await store.Etcd.PutAsync("config/Tax", "7");
+        var services = _builder.AddEtcdConfiguration("config/").Services.AddSingleton<IEtcd>(store.Etcd);
+        var (container, create) = (new Lock(), services[0].ImplementationFactory!);
+        services[0] = ServiceDescriptor.Singleton(typeof(IHostedService), root => Locked(() => create(root)));
+        IConfiguration settings = _builder.Configuration;
+        object? seen = null;
+        settings.GetReloadToken().RegisterChangeCallback(_ => seen = Locked(() => settings["Tax"]!), state: null);
+
+        await _builder.RunAsync();
+
+        Assert.Equal("7", seen);
+
+        object Locked(Func<object> resolve)
+        {
+            lock (container)
+            {
+                return resolve();
+            }
+        }
+    }
+
+    [Fact]
     public async Task Configuration_source_takes_the_options_named_after_its_prefix()
     {
         await using var store = Application.Start(_data);
