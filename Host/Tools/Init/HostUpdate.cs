@@ -19,8 +19,8 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
     private const string ValidityEntry = ".validity";
     private const string ServerCertificate = "server.pem";
 
-    private static readonly string[] KeyFiles =
-        [ServerCertificate, "server-key.pem", "peer.pem", "peer-key.pem", "standby.pem", "standby-key.pem"];
+    private static readonly string[][] KeyPairs =
+        [[ServerCertificate, "server-key.pem"], ["peer.pem", "peer-key.pem"], ["standby.pem", "standby-key.pem"]];
 
     /// <summary>The ledger is part of every update. Nothing else that was not asked for leaves the folder.</summary>
     public static HostUpdate Of(MemberFolder member, string[] parts)
@@ -28,16 +28,19 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
         var lists = parts.Contains("lists")
             ? TrustKind.Both.ToDictionary(static kind => kind.ListSetting, member.ListOf)
             : [];
-        var names = parts.SelectMany(FilesOf).Where(member.Has).Append(Ledger).Distinct();
+        var names = parts.SelectMany(FilesOf).Append(Ledger).Distinct();
         var files = names.ToDictionary(name => name, name => File.ReadAllBytes(Path.Combine(member.Location, name)));
         return new(files, lists);
 
+        // A missing file must fail the command. Otherwise the host could get a certificate without its key, or keep
+        // trusting a CA that the operator takes for retired.
         IEnumerable<string> FilesOf(string part) => part switch
         {
             "cas" => TrustKind.Both.Select(static kind => kind.Bundle),
-            "keys" => KeyFiles,
+            "keys" => KeyPairs.Where(pair => pair[0] == ServerCertificate || pair.Any(member.Has))
+                .SelectMany(static pair => pair),
             "lists" => lists.Values,
-            "revocations" => [KnownRevocations.FileName],
+            "revocations" => member.Has(KnownRevocations.FileName) ? [KnownRevocations.FileName] : [],
             "ledger" => [],
             _ => throw new ConfigException($"invalid part \"{part}\": use cas, keys, lists, revocations or ledger"),
         };

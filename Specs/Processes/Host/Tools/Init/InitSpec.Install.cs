@@ -98,6 +98,19 @@ public sealed partial class InitSpec
         Assert.Equal(Read("m1/peer-key.pem"), OnHost()["peer-key.pem"]);
     }
 
+    [Theory]
+    [InlineData("keys", "peer-key.pem")]
+    [InlineData("keys", "server.pem")]
+    [InlineData("cas", "peer-ca.pem")]
+    [InlineData("lists", "revoked.crl")]
+    public void Folder_that_lacks_a_file_of_the_part_is_not_packed(string part, string file)
+    {
+        Init("--member m1=a");
+        File.Delete(Path.Combine(Root, "m1", file));
+
+        Assert.Contains(file, Assert.Throws<FileNotFoundException>(() => Pack(part)).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Input_of_another_kind_or_with_a_path_is_refused()
     {
