@@ -65,6 +65,13 @@ internal sealed class SegmentsActor : UntypedActor, IWithTimers
 
     private void Pin(PinSegments request)
     {
+        // A repeated fetch begins where the last one failed. Only the receiver checks what it gets, so a segment that
+        // is corrupt here would fail every fetch until the scrubber gets to it.
+        if (request.Segments is [var first, ..] && _pinned.ContainsKey(first))
+        {
+            Context.System.EventStream.Publish(new VerifySegment(first));
+        }
+
         KeepPins();
         Sender.Tell(new SegmentsPinned(request.Transfer, [.. request.Segments.Where(id => Find(id) is null)]));
     }

@@ -141,6 +141,10 @@ public sealed partial class EtcdNode
     public ValueTask<StoreView> ViewForAsync(RangeRequest request, Credentials credentials)
         => ReadAllowedAsync(request, static (node, _) => node.View, credentials);
 
+    /// <summary>Otherwise each retry fails until the scrubber gets there, which takes hours in a large store.</summary>
+    internal void RequestRepair(SegmentCorruptedException corruption)
+        => _running.Actors.Scrub.Tell(new VerifySegment(corruption.SegmentId));
+
     // Corrupt data is never served. The client can retry after the repair, or on another member.
     private TResult ReadIntact<TRequest, TResult>(StoreView view, TRequest request, Func<StoreView, TRequest, TResult> read)
     {
@@ -150,7 +154,7 @@ public sealed partial class EtcdNode
         }
         catch (SegmentCorruptedException corruption)
         {
-            _running.Actors.Scrub.Tell(new VerifySegment(corruption.SegmentId));
+            RequestRepair(corruption);
             throw new EtcdException(EtcdError.Corrupt);
         }
     }

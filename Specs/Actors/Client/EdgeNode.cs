@@ -33,7 +33,7 @@ internal sealed class EdgeNode
             _replicated,
             _status,
             Counters,
-            new NodeActors(actors, actors, actors, actors, actors),
+            new NodeActors(actors, actors, actors, actors, actors) { Scrub = actors },
             new MemoryQuota(settings.MemoryQuotaBytes, _views, _replicated)));
     }
 

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Messages;
+using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Server.Api.Services;
 
@@ -110,14 +111,16 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
     private ValueTask<HashResponse> HashAsync(HashRequest request, GrpcCall call)
     {
         var view = node.View;
-        return new ValueTask<HashResponse>(new HashResponse { Header = headers.Message(view.Revision), Hash = metrics.MeasureHash(view.Hash) });
+        var hash = metrics.MeasureHash(() => ReadIntact(view.Hash));
+        return new ValueTask<HashResponse>(new HashResponse { Header = headers.Message(view.Revision), Hash = hash });
     }
 
     private async ValueTask<HashKVResponse> HashKvAsync(HashKVRequest request, GrpcCall call)
     {
         node.RefuseWhileLoading();
         var view = node.View;
-        var hash = await call.WithinDeadline(_compactionHashes.FindAsync(request.Revision)) ?? metrics.MeasureHashKv(() => view.HashKv(request.Revision));
+        var hash = await call.WithinDeadline(_compactionHashes.FindAsync(request.Revision))
+            ?? metrics.MeasureHashKv(() => ReadIntact(() => view.HashKv(request.Revision)));
         return new HashKVResponse
         {
             Header = headers.Message(view.Revision),
@@ -125,6 +128,19 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
             CompactRevision = hash.CompactRevision,
             HashRevision = hash.HashRevision,
         };
+    }
+
+    private T ReadIntact<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (SegmentCorruptedException corruption)
+        {
+            node.RequestRepair(corruption);
+            throw;
+        }
     }
 
     private async ValueTask<DefragmentResponse> DefragmentAsync(DefragmentRequest request, GrpcCall call)

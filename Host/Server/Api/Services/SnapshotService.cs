@@ -6,6 +6,7 @@ using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Requests;
+using ActorEtcd.Store;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Server.Api.Services;
@@ -34,7 +35,18 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
     public void Register(GrpcMethodTable table)
         => table.ServerStream(Rpcs.Snapshot, SnapshotRequest.Parser, ServeAsync);
 
-    private ValueTask ServeAsync(SnapshotRequest request, GrpcCall call) => new(storage.MeasureSnapshotAsync(() => SendAsync(call)));
+    private async ValueTask ServeAsync(SnapshotRequest request, GrpcCall call)
+    {
+        try
+        {
+            await storage.MeasureSnapshotAsync(() => SendAsync(call));
+        }
+        catch (SegmentCorruptedException corruption)
+        {
+            node.RequestRepair(corruption);
+            throw;
+        }
+    }
 
     private async Task SendAsync(GrpcCall call)
     {

@@ -117,6 +117,26 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Corrupt_segment_at_the_source_is_verified_there_when_the_fetch_is_repeated()
+    {
+        var manifest = Checkpoint(puts: 200);
+        var corrupt = manifest.Store.Segments[1];
+        var infos = manifest.Store.Segments.SetItem(1, corrupt with { Crc = ~corrupt.Crc });
+        var scrubber = CreateTestProbe();
+        Sys.EventStream.Subscribe(scrubber, typeof(VerifySegment));
+        var patient = Settings with { ReplyTimeout = TimeSpan.FromHours(1) };
+        var segments = ActorOf(SegmentsActor.Props(_follower, patient, new ViewSource(_store.View)));
+        var fetch = new FetchCheckpoint(manifest with { Store = manifest.Store with { Segments = infos } }, Leader());
+
+        segments.Tell(fetch);
+        ExpectMsg<CheckpointFetchFailed>();
+        segments.Tell(fetch);
+        ExpectMsg<CheckpointFetchFailed>();
+
+        Assert.Equal(corrupt.Id, scrubber.ExpectMsg<VerifySegment>(RemainingOrDefault).Id);
+    }
+
+    [Fact]
     public void Segment_that_is_gone_fails_the_fetch()
     {
         var manifest = Checkpoint(puts: 100);
