@@ -29,8 +29,9 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
     /// <summary>The latest extended quota of an earlier launch; 0 if there was none.</summary>
     public long EarlierBytes { get; init; }
 
-    /// <summary>What one large delete or its events may take.</summary>
-    public long SpareBytes => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, BytesBesideClients - UsedBytes);
+    /// <summary>What one large delete or its events may take. Clients' buffers have a quarter of the heap.</summary>
+    public long SpareBytes
+        => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, (HeapBytes / 4 * 3) - UsedBytes);
 
     /// <summary>Whether a checkpoint that fills the quota can be loaded while the present store serves reads.</summary>
     public bool HasSpaceForSecondIndex => UsedBytes <= configuredBytes / 2;
@@ -51,9 +52,6 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
         && views.Current is { Standby: not { IsActive: true } } view
         && view.CompactRevision < Volatile.Read(ref _startRevision)
         && UsedBytes > configuredBytes;
-
-    /// <summary>Clients' buffers have a quarter of the heap.</summary>
-    private long BytesBesideClients => HeapBytes / 4 * 3;
 
     private bool IsSettled => Volatile.Read(ref _settledBytes) > 0;
 
@@ -81,7 +79,14 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
 
     private static long WithGrowth(long bytes) => bytes + (bytes / 4);
 
-    private long Extend(long limit, long used) => Math.Max(limit, Math.Min(WithGrowth(used), BytesBesideClients));
+    // Near five eighths of the heap, a delete of every key ceases to fit. Refusing puts would not protect a larger
+    // store, so it may grow too, but so little that the critical alert fires at once. The last quarter is for clients.
+    private long Extend(long limit, long used)
+    {
+        var ample = Math.Min(WithGrowth(used), HeapBytes / 8 * 5);
+        var scant = Math.Min(used + (used / 20), HeapBytes / 4 * 3);
+        return Math.Max(limit, Math.Max(ample, scant));
+    }
 
     private long Settle()
     {

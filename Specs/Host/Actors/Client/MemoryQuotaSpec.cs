@@ -181,8 +181,8 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     [InlineData(100, Quota)]
     [InlineData(240, 240 * KeyBytes * 5 / 4)]
     [InlineData(400, 400 * KeyBytes * 5 / 4)]
-    [InlineData(560, 560 * KeyBytes * 5 / 4)]
-    [InlineData(660, Heap * 3 / 4)]
+    [InlineData(560, Heap * 5 / 8)]
+    [InlineData(660, 660 * KeyBytes * 21 / 20)]
     [InlineData(720, Heap * 3 / 4)]
     public async Task Store_at_the_start_may_grow_by_a_quarter_within_the_heap_and_not_again_under_the_alarm(
         int keys, int limit)
