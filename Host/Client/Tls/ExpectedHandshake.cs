@@ -9,9 +9,6 @@ internal sealed class ExpectedHandshake
     /// <summary>Whether a refusal for dates gets its own alert. etcd's clients send none.</summary>
     public bool ReportsDates { get; init; }
 
-    /// <summary>Whether a server neither resumes a session nor offers one, although its options allow that.</summary>
-    public bool ForbidsResumption { get; init; }
-
     private byte[]? _accepted;
 
     public bool HasBegun { get; set; }

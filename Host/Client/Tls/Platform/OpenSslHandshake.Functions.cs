@@ -35,18 +35,6 @@ internal static unsafe partial class OpenSslHandshake
     [LibraryImport(Ssl, EntryPoint = "SSL_set_verify")]
     private static partial void SetVerify(nint ssl, int mode, delegate* unmanaged[Cdecl]<int, nint, int> callback);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_options")]
-    private static partial ulong SetOptions(nint ssl, ulong options);
-
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_num_tickets")]
-    private static partial int SetTicketCount(nint ssl, nuint count);
-
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_not_resumable_session_callback")]
-    private static partial void SetNotResumableCallback(nint ssl, delegate* unmanaged[Cdecl]<nint, int, int> callback);
-
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_session_id_context")]
-    private static partial int SetSessionIdContext(nint ssl, ReadOnlySpan<byte> scope, uint length);
-
     [LibraryImport(Ssl, EntryPoint = "SSL_certs_clear")]
     private static partial void ClearCertificates(nint ssl);
 

@@ -22,7 +22,6 @@ internal static unsafe partial class OpenSslHandshake
     private const int ContextClass = 1;
     private const int HandshakeStart = 0x10;
     private const int DemandCertificate = 0x03;
-    private const ulong NoTicket = 1 << 14;
     private const int AddChainCertificate = 89;
     private const int CertificateExpired = 10;
     private const int CertificateRejected = 28;
@@ -103,11 +102,6 @@ internal static unsafe partial class OpenSslHandshake
             SetVerify(ssl, DemandCertificate, &OnCertificate);
         }
 
-        if (handshake.ForbidsResumption)
-        {
-            ForbidResumption(ssl);
-        }
-
         if (handshake.Certificate is { } shown)
         {
             ClearCertificates(ssl);
@@ -121,21 +115,6 @@ internal static unsafe partial class OpenSslHandshake
             GC.KeepAlive(shown);
         }
     }
-
-    private static void ForbidResumption(nint ssl)
-    {
-        // No tickets in TLS 1.2, none in TLS 1.3, and no entry in the session cache.
-        _ = SetOptions(ssl, NoTicket);
-        _ = SetTicketCount(ssl, 0);
-        SetNotResumableCallback(ssl, &IsNotResumable);
-
-        // Another listener with the same certificate shares the context, and its sessions must not count here.
-        var scope = "never resumed"u8;
-        _ = SetSessionIdContext(ssl, scope, (uint)scope.Length);
-    }
-
-    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int IsNotResumable(nint ssl, int isForwardSecure) => Yes;
 
     // Called for each certificate in the chain; the decision is made at the leaf. OpenSSL's own verdict is ignored because it does not
     // know our CAs.
