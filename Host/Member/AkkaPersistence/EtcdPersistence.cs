@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorEtcd.Host.Member.AkkaPersistence;
 using ActorEtcd.Host.Member.AkkaPersistence.Copying;
 using Akka.Actor;
@@ -38,6 +39,7 @@ public static class EtcdPersistence
     }
 
     /// <summary>Like the overload with a callback, for existing options, such as those of <c>IOptions</c>.</summary>
+    [OverloadResolutionPriority(-1)] // A literal null must still mean "no callback".
     public static AkkaConfigurationBuilder WithEtcdPersistence(
         this AkkaConfigurationBuilder builder, EtcdPersistenceOptions options)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Hosting;
 using Akka.Hosting;
@@ -114,6 +115,7 @@ public static class EtcdHostingExtensions
     }
 
     /// <summary>Like the overload with a callback, for existing options, such as those of <c>IOptions</c>.</summary>
+    [OverloadResolutionPriority(-1)] // A literal null must still mean "no callback".
     public static AkkaConfigurationBuilder WithEtcdClustering(
         this AkkaConfigurationBuilder builder, EtcdClusteringOptions options)
     {
@@ -144,6 +146,7 @@ public static class EtcdHostingExtensions
     }
 
     /// <summary>Like the overload with a callback, for existing options, such as those of <c>IOptions</c>.</summary>
+    [OverloadResolutionPriority(-1)] // A literal null must still mean "no callback".
     public static AkkaConfigurationBuilder WithEtcdDiscovery(
         this AkkaConfigurationBuilder builder, EtcdDiscoveryOptions options)
     {
