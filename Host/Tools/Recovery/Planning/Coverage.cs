@@ -27,7 +27,9 @@ internal static class Coverage
     private static bool HasPassedStateOf(SourceFacts one, SourceFacts other)
     {
         var (own, others) = (one.Log, other.Log);
-        var isLater = (own.Terms is null || others.Terms is null) && one.Voters.SequenceEqual(other.Voters)
+
+        // A restored copy passes its original's state too, so only a nonce may outrank a log that has nonces.
+        var isLater = others.Terms is null && one.Voters.SequenceEqual(other.Voters)
             && (own.LastTerm, own.LastIndex).CompareTo((others.LastTerm, others.LastIndex)) >= 0;
         var hasEntry = (others.Terms is null && own.HasPositionOf(others))
             || (isLater && own.LastTerm == others.LastTerm);

@@ -191,8 +191,8 @@ public sealed class RecoveryPlannerSpec
     [Theory]
     [InlineData("aa", "m1")]
     [InlineData("aaa", "m1")]
-    [InlineData("aaaa", "db")]
-    [InlineData("aaab", "db")]
+    [InlineData("aaaa", null)]
+    [InlineData("aaab", null)]
     [InlineData("AA", null)]
     [InlineData("AAAA", null)]
     [InlineData("aabb", null)]
@@ -203,6 +203,8 @@ public sealed class RecoveryPlannerSpec
     public void Later_snapshot_needs_a_choice_if_it_is_compacted_has_other_members_or_would_lose_v2_keys()
     {
         var (member, snapshot) = (Hashed(Member(1, "aaa")), Snapshot("aaaa"));
+        member = member with { Log = member.Log with { Terms = null } };
+        Assert.Equal("db", Plan(member, snapshot).Chosen?.Name);
         AssertAsks(Unproved, member, snapshot with { KeyHashes = snapshot.KeyHashes.Remove(3) });
         AssertAsks(Unproved, member, snapshot with { Voters = [new(1)] });
         AssertAsks(Unproved, member with { HasV2Data = true }, snapshot);
@@ -432,7 +434,8 @@ public sealed class RecoveryPlannerSpec
     public void Snapshot_that_passes_a_quorum_in_the_same_term_needs_a_choice_unless_it_has_the_nonce()
     {
         SourceFacts[] quorum = [.. Sources("aa aa", "").Select(Hashed)];
-        AssertAsks(MayBeImage, [.. quorum, Snapshot("aaa")]);
+        AssertAsks(Unproved, [.. quorum, Snapshot("aaa")]);
+        AssertAsks(Unproved, [quorum[0], Snapshot("aaa")]);
         Assert.Equal("m1", Plan([.. quorum, Snapshot("aa")]).Chosen?.Name);
         Assert.Equal("db", Plan([.. quorum, Source("db", SourceKind.Snapshot, "aaa")]).Chosen?.Name);
     }
