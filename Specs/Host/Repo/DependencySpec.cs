@@ -15,6 +15,7 @@ public sealed partial class DependencySpec
     {
         ["Actors/Apply/ApplyMessages.cs"] = "messages that carry an IActorRef",
         ["Actors/Nodes/EtcdConfig.cs"] = "reads HOCON into settings, once",
+        ["Actors/HoconSwitch.cs"] = "reads a boolean of HOCON",
         ["Actors/Client/EtcdNode.cs"] = "the edge between tasks and actors",
         ["Actors/Client/EtcdNode.Backup.cs"] = "the edge",
         ["Actors/Client/EtcdNode.Leases.cs"] = "the edge",
