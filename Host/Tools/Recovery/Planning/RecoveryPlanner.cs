@@ -88,7 +88,8 @@ internal sealed class RecoveryPlanner
 
     // A snapshot or a standby has no record of incidents, so the timelines on the way to it are examined too.
     private string? SignOfCopy(SourceFacts furthest, SourceFacts[] all) => (
-        from later in all.Where(one => one.Kind == SourceKind.Timeline && Reaches(furthest, one)).Prepend(furthest)
+        from later in all.Where(static one => one.Kind == SourceKind.Timeline).Prepend(furthest)
+        where furthest.Log.Terms is null || Reaches(furthest, later)
         from earlier in all
         where Reaches(later, earlier) || (later.Log.Terms is null && later.Voters.SequenceEqual(earlier.Voters))
         let sign = !IsSameCluster(earlier, later) ? ", but may belong to a copy"
