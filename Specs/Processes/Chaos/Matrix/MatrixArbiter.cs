@@ -50,7 +50,10 @@ internal sealed class MatrixArbiter : IAsyncDisposable
     {
         await using EtcdChannel channel = await Server.ConnectAsync();
         ByteString all = ByteString.CopyFromUtf8("\0");
-        return (await channel.UnaryAsync(EtcdMethods.Range, new RangeRequest { Key = all, RangeEnd = all })).Count;
+        RangeResponse found = await channel.UnaryAsync(EtcdMethods.Range, new() { Key = all, RangeEnd = all });
+
+        // Each record has a second key, which names the store that it was created in.
+        return found.Kvs.Count(static entry => !entry.Key.Span.EndsWith(".origin"u8));
     }
 
     public Task HealAsync()
