@@ -65,10 +65,10 @@ internal sealed class RecoveryPlanner
         var rivals = Array.FindAll(_current, one => !IsUnreadable(one) && !IsForkedTimeline(one) && !IsNeedless(one));
         if (Array.Find(rivals, one => rivals.All(other => Reaches(one, other))) is not { } furthest)
         {
-            return Ask("the sources are not proved to have one history", _current);
+            return Ask("the sources are not proved to have one history");
         }
 
-        return SignOfCopy(furthest, rivals) is { } sign ? Ask(sign, _current)
+        return SignOfCopy(furthest, rivals) is { } sign ? Ask(sign)
             : _request.IsEarlierState ? TakeEarlier(furthest, rivals)
             : TakeLatest(furthest);
 
@@ -151,7 +151,7 @@ internal sealed class RecoveryPlanner
     private RecoveryPlan TakeLatest(SourceFacts furthest)
     {
         var reach = _sources.Length == 1 ? "the only source" : "no source goes further in its history";
-        return !furthest.IsComplete ? Ask($"{furthest.Name} goes furthest, but is damaged", _current)
+        return !furthest.IsComplete ? Ask($"{furthest.Name} goes furthest, but is damaged")
             : AskAboutLostEnd(furthest) ?? Take(furthest, furthest.IsTorn ? reach : $"it is complete, and {reach}");
     }
 
@@ -163,7 +163,7 @@ internal sealed class RecoveryPlanner
             ? "ends in a torn write, and may have had later writes unless a crash has caused that"
             : "is damaged, and may have had later writes; try to fetch it again";
         var isMadeUpFor = !furthest.IsStandby && HasQuorumUpTo(furthest);
-        return cutOff is null || isMadeUpFor ? null : Ask($"{cutOff.Name} {doubt}", _current);
+        return cutOff is null || isMadeUpFor ? null : Ask($"{cutOff.Name} {doubt}");
     }
 
     private RecoveryPlan TakeEarlier(SourceFacts furthest, SourceFacts[] history)
@@ -175,7 +175,7 @@ internal sealed class RecoveryPlanner
             .MaxBy(static source => (source.Kind == SourceKind.Timeline, source.Log.LastIndex));
         if (chosen is null)
         {
-            return Ask($"no complete source in the history of {furthest.Name} has that state", _current);
+            return Ask($"no complete source in the history of {furthest.Name} has that state");
         }
 
         // A backup that lagged looks like that of an idle cluster, but lacks writes from before the time.
@@ -184,6 +184,10 @@ internal sealed class RecoveryPlanner
             : Ask($"{chosen.Name} ends before that time, and {furthest.Name} may have writes up to it", history);
         return question ?? Take(chosen, $"it has that state of the history of {furthest.Name}");
     }
+
+    // If a replaced cluster went on in a damaged source, a superseded one may be all that is left of that history.
+    private RecoveryPlan Ask(string reason) => Ask(reason, Array.FindAll(_sources, source =>
+        _current.Any(one => one.Name == source.Name || (!one.IsComplete && !one.IsOtherClusterThan(source)))));
 
     private RecoveryPlan Ask(string reason, SourceFacts[] among)
     {

@@ -227,6 +227,20 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Fact]
+    public void Superseded_source_is_a_candidate_if_its_cluster_went_on_in_a_damaged_one()
+    {
+        var next = ReplacementOf(Member(1, "aaa"));
+        var reverted = Timeline(2, "aabb") with { Unusable = "corrupt" };
+        var unreadable = reverted with { Log = SourceLog.Unknown, Revision = 0, HasLostEnd = true };
+        Assert.Contains("m2", CandidatesBeside(reverted));
+        Assert.Contains("m2", CandidatesBeside(unreadable));
+        Assert.DoesNotContain("m2", CandidatesBeside(next with { Name = "cut", Damage = ["cut"], HasLostEnd = true }));
+
+        IEnumerable<string> CandidatesBeside(SourceFacts damaged)
+            => Plan(Member(2, "aa"), next, damaged).Candidates.Select(static one => one.Name);
+    }
+
+    [Fact]
     public void Replacement_that_gave_up_writes_supersedes_their_timeline_but_no_directory_and_no_other_cluster()
     {
         var other = Timeline(2, "AA") with { Log = Timeline(2, "AA").Log with { ClusterId = 3 }, Record = 5 };
