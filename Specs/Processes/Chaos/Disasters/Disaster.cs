@@ -3,6 +3,7 @@ using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Host.Member.Import;
 using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Processes.Host.Cluster;
+using ActorEtcd.Specs.Support;
 
 namespace ActorEtcd.Specs.Processes.Chaos.Disasters;
 
@@ -58,8 +59,10 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
         var addsWrong = random.Next(6) == 0 && sources.Any(one => one.Kind == SourceKind.Directory && IsLate(one));
         Add(addsWrong ? 1 : 0, one => one.Kind == SourceKind.Directory && !IsOwn(one));
         sources.AddRange(standbys);
+
+        // The members' timing and random ids decide which files exist, so no seed repeats the damage, as CI requires.
         var victim = random.Next(sources.Count);
-        if (random.Next(3) == 0 && sources[victim].Kind != SourceKind.Snapshot)
+        if (SpecEnvironment.IsLong && random.Next(3) == 0 && sources[victim].Kind != SourceKind.Snapshot)
         {
             sources[victim] = await DamageAsync(sources[victim], random, scratch);
         }
