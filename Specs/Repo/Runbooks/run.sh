@@ -34,7 +34,7 @@ step() {
     /^ *```/ { inside = !inside; if (inside && found) count++; next }
     !inside && /^#/ { sub(/^#+ /, ""); found = $0 == heading }
     inside && found && count == wanted' "$here/../../../docs/operating/$page.md" |
-    sed -E "s/(--|init )member \S+/&:2379/g; s/:2379\b/:$port/g; s/:2380\b/:$((port + 1))/g" |
+    sed -E "s/(--member|init member|init replace) \S+/&:2379/g; s/:2379\b/:$port/g; s/:2380\b/:$((port + 1))/g" |
     sed -E "s/\b10\.0\./127.10./g; s#/mnt/backup#$PWD/mnt#" | grep .)
   echo "== $page: $1, block $2"
   eval "$commands${flags:+ $flags}" <<< "${answers:-yes}" > output 2>&1
@@ -79,6 +79,11 @@ refuses() { ! "${@:2}" > output 2>&1 && grep -F "$1" output; }
 
 backup() {
   deploy actor-etcd
+  page=deploy
+  step 'Add an application' 1
+  eval "$(sed -n 's/^    //p' output)"
+  step 'Add an application' 2 || true; printed OK; printed 'permission denied'
+
   page=monitoring
   step 'Check it now' 1; printed 'is healthy' 3
   step 'Set up Prometheus' 1; printed 'etcd_server_has_leader 1'
@@ -162,6 +167,12 @@ growth() {
   printed 'added as learner'; printed 'promoted in cluster'
   retry step 'Add a member' 2
   cut -d , -f 2 output | uniq -c | grep '^ *4 '
+
+  crash 127.10.0.3
+  step 'Replace a dead member' 1
+  eval "$(sed -n '/may have leaked/q; s/etcdctl member \(add\|promote\|remove\)/retry &/; s/^    //p' output)" > output
+  printed 'removed from cluster'; printed 'promoted in cluster'
+  ETCDCTL_ENDPOINTS=https://127.10.0.5:$port retry has /app/size 42
 }
 
 set_up_backup() {
