@@ -55,7 +55,8 @@ internal sealed partial class LeaseActor
             // Members of earlier releases have recorded the time of the id's former lease instead.
             var wasForFormerLease = remainingSeconds == lease.TtlSeconds;
 
-            // Too short if it came unfenced from a deposed 0.1.0 leader.
+            // A deposed leader of release 0.1.0 can still get a checkpoint committed, which misses later renewals. If
+            // that shorter time stayed in the log, the next leader would end the lease while its holder relies on it.
             if (wasForFormerLease || remainingSeconds < _clock.Query(lease.Id, LeaseTime).RemainingSeconds)
             {
                 _clearing.TryAdd(lease.Id, []);

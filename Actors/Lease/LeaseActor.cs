@@ -174,7 +174,8 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
 
     private void Follow(LeadershipChanged changed)
     {
-        // A repeated notification for the same leader and term must not reset the lease timers.
+        // If a repeated notification for the same leader and term restarted the lease timers, each one would prolong
+        // the leases of dead holders.
         if (changed.Leader == _leader && changed.Term == _term)
         {
             return;
@@ -289,7 +290,7 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         {
             if (call.IsRenewal)
             {
-                // The lease must not expire while its renewal waits.
+                // Otherwise a renewal that arrived in time could lose its lease while it waits for a slow quorum.
                 _clock.Renew(call.Id, LeaseTime, out _);
             }
 
@@ -315,7 +316,8 @@ internal sealed partial class LeaseActor : UntypedActor, IWithTimers
         // that the real leader never sees.
         if (caughtUp.Term == _term && _raftTerm() <= _term)
         {
-            // Shorter than a silence that starts an election, because a successor could revoke the lease.
+            // Until then, renewals need no further confirmation. If that time outlasted the silence that starts an
+            // election, a deposed leader could go on acknowledging renewals of a lease that its successor lets expire.
             _confirmedUntil = caughtUp.SentAt + (_settings.ElectionTimeout / 4);
             Resume(caughtUp.Call);
         }

@@ -74,9 +74,11 @@ internal sealed class LeaseClock
         var isLate = timing.Expiry - now <= timing.Granted / 2;
         if (isLate || timing.HasCheckpoint)
         {
-            // A late holder is back within one TTL, and so waits for the log only the first time. A punctual holder of
-            // long leases meets checkpoints once under every leader. If that cost a TTL too, similar leases that are
-            // never renewed would restart at every election, so it gets only the time to finish its round.
+            // The renewal of a lease with a checkpoint waits for a commit. If checkpoints went on, a client that always
+            // renews late would wait in every round. So they pause for one TTL, within which it renews again. A
+            // punctual client with a long lease also meets a checkpoint, once under each leader. If that paused them
+            // for a TTL too, similar leases that nobody renews would start again at every election. So its pause lasts
+            // only long enough to renew its other leases.
             var pause = isLate ? timing.Granted : Min(timing.Granted, LeaseSettings.RenewalRound);
             _suspendedUntil[timing.TtlClass] = Max(SuspendedUntil(timing), now + pause);
         }
@@ -195,7 +197,8 @@ internal sealed class LeaseClock
     /// <summary>By how much the remaining time may fall below the recorded time.</summary>
     private static TimeSpan CheckpointStep(Timing timing)
     {
-        // This spares clients that renew after a third of the TTL.
+        // Clients usually renew after a third of the TTL. A checkpoint before that would make each of their renewals
+        // wait for a commit.
         var untilHalved = timing.Recorded / 2;
         var isKeptAlive = timing.RenewedAt is not null && !timing.HasCheckpoint;
         if (isKeptAlive)

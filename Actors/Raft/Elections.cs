@@ -276,7 +276,8 @@ internal static class Elections
     private static bool Wins(
         RaftState s, Dictionary<MemberId, bool> votes, MemberId voter, bool granted, List<RaftEffect> fx)
     {
-        // A rejection may be the late response to a request of an earlier term.
+        // A rejection may be the late response to a request of an earlier term. If it replaced that voter's grant, this
+        // member could give up an election that it was winning.
         votes[voter] = granted || votes.GetValueOrDefault(voter);
         var outcome = Quorum.Tally(s.EffectiveVoters, votes);
         if (outcome == Quorum.Outcome.Lost)

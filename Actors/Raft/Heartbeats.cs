@@ -58,7 +58,8 @@ internal static class Heartbeats
     {
         progress.SentRound = leading.Reads.Current;
 
-        // The follower of a pair counts a deaf leader's silence from then on.
+        // A leader that receives nothing still sends heartbeats, and its follower takes them for signs of health until
+        // they say that it is unheard. In a pair, waiting an election timeout to say so would lengthen the failover.
         var silenceMax = s.Pair.Epoch.IsNone ? s.Settings.ElectionTimeout : s.Settings.Grace;
         var isUnheard = progress.HeardAt == progress.AddedAt || s.Now - progress.HeardAt >= silenceMax;
         fx.Add(new RaftEffect.Send(new PeerMessage.Heartbeat(

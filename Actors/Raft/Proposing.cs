@@ -150,7 +150,8 @@ internal static class Proposing
         leading.CommitLimit = s.Log.LastIndex;
         if (s.Configuration.IsSoleVoter(s.Id) && s.Incarnations is { } known)
         {
-            // A copy from when this member was alone would serve without its new peers, so they must be able to tell it from this launch.
+            // A copy of this directory from before the change is a quorum by itself, and would accept writes that its
+            // new peers never see. Without a new incarnation here, they could not tell that copy from this launch.
             known.IsRenewed = false;
         }
     }
@@ -159,7 +160,9 @@ internal static class Proposing
     public static void AppendNoOp(RaftState s, Leadership leading, List<RaftEffect> fx) =>
         Append(s, leading, EntryKind.NoOp, [s.Settings.Incarnations is { } launch ? TermHistory.Encode(launch.Nonce) : ReadOnlyMemory<byte>.Empty], fx);
 
-    // An earlier launch of this member may have appended the batch, so a batch for one of its terms is neither appended nor refused.
+    // A member forgets in a restart which batches it has appended. If it refused a batch for a term of an earlier
+    // launch, the sender would propose it again, and a write that is already in the log would be applied twice. So such
+    // a batch is neither appended nor refused.
     private static bool IsNewBatch(
         RaftState s,
         PeerMessage m,
@@ -178,7 +181,9 @@ internal static class Proposing
         var isNew = s.ForwardedFrom.TryTake(m.From, origin, sequence, out var wasOvertaken);
         if (wasOvertaken)
         {
-            // Appending it could put an abandoned write behind its clean-up. The sender repeats what is still wanted.
+            // A later batch has overtaken this one. If this one had the put of a cancelled Lock call, and the later one
+            // the delete that cleans up after it, appending it now would leave a key that blocks the lock. After the
+            // refusal, the sender repeats only the requests whose callers still wait.
             fx.Add(new RaftEffect.Send(new PeerMessage.ForwardedProposalsRefused(
                 s.Id, m.From, ProposalRefusal.NoLeader, origin, sequence, payloads)));
         }

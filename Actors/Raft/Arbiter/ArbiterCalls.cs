@@ -92,7 +92,8 @@ internal sealed class ArbiterCalls(RaftSettings settings)
 
         if (pair.Evidence.NeedsRead)
         {
-            // A concurrent call needs a new connection, whose handshakes would look like lost packets.
+            // A concurrent call needs a new connection, whose handshakes make the read slow. ClaimEvidence would take
+            // that for lost packets, and a healthy member would delay its claim.
             if (_awaited.Call is ArbiterCall.Read && !pair.Evidence.IsLate(s.Now - _awaited.Since))
             {
                 return null;
@@ -120,7 +121,8 @@ internal sealed class ArbiterCalls(RaftSettings settings)
 
         if (pair.Schedule.AwaitsRecord(s))
         {
-            // A name is created only once. A second call could arrive after the record's loss, and bring it back.
+            // A name is created only once. A repeated call could be delayed until the record has been claimed and then
+            // lost. It would create the record again, without the claim that keeps the outdated member out.
             var isNew = _creating == 0;
             _creating = isNew ? s.DrawRecordName() : _creating;
             return isNew ? new ArbiterCall.Create(_creating) : new ArbiterCall.Read(_creating);

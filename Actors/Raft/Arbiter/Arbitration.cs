@@ -70,7 +70,8 @@ internal static class Arbitration
                 BecomeHolder(s, fx);
             }
 
-            // An arbiter that has gone back to a backup can admit the peer too. Then at least this member stops.
+            // An arbiter that was restored from a backup has forgotten this member's claim, and can admit the peer too.
+            // Both would then accept writes alone, so the member that sees the other's claim gives up its own.
             pair.IsHolder &= pair.Record?.Holder != PairRules.PeerOf(s);
         }
 

@@ -105,7 +105,8 @@ internal sealed class ClaimEvidence(RaftSettings settings)
         (_step, _write) = (Step.Writing, s.Persist.Request(lastIndex: 0, bytes: 0, s.Now));
         fx.Add(new RaftEffect.WriteTermAndVote(_write, s.Term, s.Vote));
 
-        // Without a leader, a healthy peer is silent too until it is asked.
+        // Without a leader there are no heartbeats, so a healthy peer is silent too. Unless it is asked for a response,
+        // it could be taken for dead and locked out.
         if (s.Leading is null && !s.IsWritingVote)
         {
             Elections.OnSuspicion(s, fx);

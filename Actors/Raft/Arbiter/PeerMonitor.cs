@@ -51,13 +51,15 @@ internal sealed class PeerMonitor(RaftSettings settings)
 
     public void Heard(TimeSpan now, PeerMessage message)
     {
-        // The last messages of a process can arrive after the report of its exit.
+        // The last messages of a process can arrive after the report of its exit. If they counted, the dead peer would
+        // seem to be back, and the failover would wait for a timeout.
         if (now - _lostAt < settings.HeartbeatInterval / 2)
         {
             return;
         }
 
-        // A peer that receives nothing goes on sending, which must not end its silence.
+        // A peer that receives nothing goes on sending. If that ended its silence, a link that works in only one
+        // direction would look healthy here, although the pair can commit nothing.
         _isUnheard = message is PeerMessage.Heartbeat heartbeat ? heartbeat.IsUnheard : _isUnheard;
         var mayBeDeaf = message is PeerMessage.RequestPreVote || (_isUnheard && Terms.IsOfLeader(message));
         if (!mayBeDeaf || _respondedAt is null)
@@ -86,8 +88,9 @@ internal sealed class PeerMonitor(RaftSettings settings)
         var isSuspect = follower is null ? BlocksElection(s) : BlocksLeader(s, follower);
         _suspectSince = isSuspect ? _suspectSince ?? now : null;
 
-        // After a pause of this process, the messages that disprove the suspicion are still queued. After a brief
-        // fault of its network, TCP has yet to repeat them.
+        // After a pause of this process, the messages that disprove the suspicion are still queued. After a brief fault
+        // of its network, TCP has yet to repeat them. Without the grace period, the member that had the fault would
+        // claim the record and lock out its healthy peer.
         var isConfirmed = now - _suspectSince >= settings.Grace;
         var mayBeStarting = _heardAt is null && now - _startedAt < MeetingTimeouts * timeout;
         HasFailed = !mayBeStarting && !IsReplaced && (IsGone || isConfirmed || now - _recoveryAskedAt < timeout);

@@ -122,6 +122,7 @@ internal static class LogRecovery
         if (reliesOnFloor && (isQuorumNewlyLost || recovery.Survey.Conflict is not null))
         {
             // The floor may rest on a report from a member that had lost data without knowing it, or has lost it since.
+            // It could then be too low, and this member would vote for a log that lacks committed entries.
             recovery.Floor = null;
             s.EarlierLaunchesTerm = long.MaxValue;
             s.CampaignIsDeferred = false;
@@ -167,7 +168,9 @@ internal static class LogRecovery
 
         if (recovery.FinalWrite is null && HasCaughtUp(s, recovery))
         {
-            // After a restart the member serves what it knows to be committed. The write of the vote makes this one durable too.
+            // A restarted member serves once it has applied the log up to its stored commit index. If that index were
+            // still the one from before the recovery, it would serve old keys under old permissions. The fsync of the
+            // vote makes the new index durable too.
             s.WrittenCommit = Math.Max(s.WrittenCommit, recovery.Target.Index);
             fx.Add(new RaftEffect.WriteCommit(recovery.Target.Index));
             Terms.SetVote(s, s.Vote.IsNone ? s.Leader : s.Vote, fx);

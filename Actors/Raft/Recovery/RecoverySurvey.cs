@@ -67,7 +67,8 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
         {
             _reports.Keys.Where(peer => !HasLostData(peer)).ToList().ForEach(peer => _reports.Remove(peer));
 
-            // A removal that it reported excuses nobody any more: the removed voter may hold the last copy of it.
+            // The sender may have reported that a voter was removed, and has now lost that entry. If the removed voter
+            // were still left out of the survey, the only remaining copy of committed entries could be missed.
             _groupIndex = 0;
         }
 

@@ -21,7 +21,8 @@ internal static class UnlistedPeers
     /// <summary>The sender is unlisted although this member is the sole voter, and so knows every member.</summary>
     public static bool IsForeign(RaftState s)
     {
-        // A first member that started empty passes through its old member list while it catches up.
+        // A first member that started empty passes through its old member list while it catches up, and is the sole
+        // voter in it. If it trusted that list, it would take its real peers for members of another history.
         var mayBeCatchingUp = s.Recovery is not null || (s.StartedEmpty && s.Leading is null);
         return !mayBeCatchingUp
             && Membership.PendingIndex(s) <= s.Log.CommitIndex

@@ -72,7 +72,8 @@ internal sealed class ServingTracker
             return;
         }
 
-        // By now the leader may have filled an empty log with the name of an earlier launch.
+        // A published name shows that the first catch-up is complete. But the leader may by now have filled an empty
+        // log up to the name of an earlier launch. If that counted, a wiped member would serve that old state.
         var wasPublished = observed.IsReplayed && !_observed.IsReplayed && !s.StartedEmpty && IsNameApplied();
         _observed = observed;
         lock (_gate)

@@ -3,7 +3,8 @@ namespace ActorEtcd.Host.Tools.Recovery.Planning;
 /// <summary>Whether one source has the writes of another: by their logs, or else by their states.</summary>
 internal static class Coverage
 {
-    // A copy of a machine's memory repeats the nonce, so only the archive's branches or the keys show its fork.
+    // A copy of a machine's memory repeats the nonce. By the logs alone, the longer side of that fork would seem to
+    // have the other's writes, and a recovery would drop them. Only the archive's branches or the keys show the fork.
     public static bool Covers(this SourceFacts one, SourceFacts other)
     {
         var areBranches = one.ArchiveDirectory is not null && one.ArchiveDirectory == other.ArchiveDirectory;

@@ -12,7 +12,8 @@ internal static class Divergence
     /// <summary>The sources, with what speaks against each added to its damage.</summary>
     public static SourceFacts[] Mark(SourceFacts[] sources)
     {
-        // Alarms come first, so that a member that is known to have diverged casts no doubt on the others.
+        // Alarms come first. Otherwise a member that is known to have diverged would be compared with a healthy one,
+        // and without a quorum to decide between their hashes, both would count as damaged.
         SourceFacts[] marked = [.. sources.Select(source => With(source, AlarmAgainst(source, sources)))];
         SourceFacts[] hashed = [.. marked.Where(IsComparable)];
         return [.. marked.Select(source => IsComparable(source) ? With(source, DifferenceOf(source, hashed)) : source)];
@@ -46,7 +47,8 @@ internal static class Divergence
             || other.Log.Covers(source.Log) || other.Log.SharedWith(source.Log) >= index;
     }
 
-    // Only members vote: a timeline or a second copy of a directory repeats the state of one of them.
+    // Only members vote. A timeline or a second copy of a directory repeats the state of one of them, so if those
+    // counted, a diverged member and its own backup could outvote a healthy member.
     private static string? DifferenceOf(SourceFacts source, SourceFacts[] hashed)
     {
         SourceFacts[] peers = [.. hashed.Where(other => other.Log.HasSameEnd(source.Log))];

@@ -86,7 +86,8 @@ internal sealed class RecoveryPlanner
         && (source.Follows(one) || (source.Log.Terms is null && one.Log.HasPositionOf(source.Log)))
         && (one.HasKeysOf(source, _request.Revision ?? 0) ?? source.Unusable is not null));
 
-    // A snapshot or a standby has no record of incidents, so the timelines on the way to it are examined too.
+    // A snapshot or a standby has no record of incidents. If only the furthest source were examined, a snapshot of a
+    // staging copy could win although that copy's timeline gives it away. So the timelines on the way count too.
     private string? SignOfCopy(SourceFacts furthest, SourceFacts[] all) => (
         from later in all.Where(static one => one.Kind == SourceKind.Timeline).Prepend(furthest)
         where furthest.Log.Terms is null || Reaches(furthest, later)
@@ -98,7 +99,9 @@ internal sealed class RecoveryPlanner
         where sign is not null
         select $"{later.Name} continues {earlier.Name}{sign}").FirstOrDefault();
 
-    // A cluster commits nothing while a quorum is stopped, but images of its disks do. They begin with a cold start.
+    // A cluster commits nothing while a quorum is stopped. So if a source goes beyond the directories of a quorum,
+    // either those are outdated, or it comes from a copy of their disks, whose writes would replace the cluster's. Such
+    // a copy begins with a cold start, so a backup that shows none in between rules it out.
     private bool MayBeImageOf(SourceFacts earlier, SourceFacts later)
     {
         var (log, shared) = (later.Log, later.Log.SharedWith(earlier.Log));
