@@ -237,10 +237,12 @@ internal static class Proposing
             return ProposalRefusal.LeadershipTransfer;
         }
 
-        var isOverloaded = s.Log.UncommittedBytes > ReservedCapacity.Limit(s.Settings.UncommittedBytesMax, isReserved)
-            || (s.Persist.Bytes > ReservedCapacity.Limit(s.Settings.UncommittedBytesMax, isReserved) && s.Health.Disk.IsStalled(s.Now))
-            || s.Log.CommitIndex - s.Log.AppliedIndex > ReservedCapacity.Limit(s.Settings.UnappliedEntriesMax, isReserved);
-        return isOverloaded ? ProposalRefusal.Overloaded : null;
+        var bytesMax = ReservedCapacity.Limit(s.Settings.UncommittedBytesMax, isReserved);
+        var entriesMax = ReservedCapacity.Limit(s.Settings.UnappliedEntriesMax, isReserved);
+        var isQuorumBehind = s.Log.UncommittedBytes > bytesMax;
+        var isDiskBehind = s.Persist.Bytes > bytesMax && s.Health.Disk.IsStalled(s.Now);
+        var isApplierBehind = s.Log.CommitIndex - s.Log.AppliedIndex > entriesMax;
+        return isQuorumBehind || isDiskBehind || isApplierBehind ? ProposalRefusal.Overloaded : null;
     }
 
     /// <summary>The write to this disk and the sends to the others begin together; the write is not awaited.</summary>
