@@ -233,6 +233,7 @@ internal sealed partial class Promoter(IPromotionStandby standby, IPromotionSour
             "These do not carry over:",
             "v2 keys",
             "member ids, names and URLs; clients need the standby's endpoints and must trust its certificates",
+            "TLS settings; if the standby requires client certificates, each client needs one",
             "the remaining time of leases; each starts again with its full TTL",
             "flags, such as the quota and auto-compaction",
             .. standby.IsAuthEnabled ? ["simple tokens, and JWTs unless the standby has the same key; clients must authenticate again"] : Array.Empty<string>(),
