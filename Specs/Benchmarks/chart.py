@@ -8,9 +8,11 @@ import re
 # The label, and the case and measure of the row. Only medians of five or more rounds belong here.
 BARS = (
     ("Puts, 1 client", "Put of 256 bytes, 1 client", "Requests/s"),
-    ("Puts, 1,000 clients", "Put of 256 bytes, 1,000 clients", "Requests/s"),
+    ("Puts, 9 connections", "Put of 256 bytes, 1,000 clients", "Requests/s"),
+    ("Puts, 100 connections", "Put of 256 bytes, 100 connections", "Requests/s"),
     ("Reads, 1 client", "Linearizable read, 1 client", "Requests/s"),
-    ("Reads, 1,000 clients", "Linearizable read, 1,000 clients", "Requests/s"),
+    ("Reads, 9 connections", "Linearizable read, 1,000 clients", "Requests/s"),
+    ("Reads, 100 connections", "Linearizable read, 100 connections", "Requests/s"),
     ("Transactions, 100 clients", "Transaction of 4 KB, 100 clients", "Requests/s"),
     ("Write gap, leader killed", "The leader gets SIGKILL", "Median write gap, ms"),
 )

@@ -4,8 +4,9 @@ import time
 
 from grpc_connection import HTTP2_PREFACE, client_context
 
-# etcd's client connects while it measures, to every member. With more connections, its p99 would be that of the TLS handshakes.
+# etcd's client connects while it measures, to every member. With 100 connections, its p99 is that of the handshakes.
 MANY = "--conns 9 --clients 1000"
+SPREAD = "--conns 100 --clients 1000"
 OBJECTS = "--key-size 60 --val-size 2048 --sequential-keys"
 ALL_KEYS = "0 :"  # The keys that `actor-etcd bench` writes are digits.
 SMALL_PUTS = "put --sequential-keys --key-space-size 100000 --val-size 256"
@@ -22,6 +23,8 @@ def requests(contender):
                 ("Linearizable read, 1 client", "range foo", 2000, leader),
                 ("Put of 256 bytes, 1,000 clients", f"{SMALL_PUTS} {MANY}", 30_000, None),
                 ("Linearizable read, 1,000 clients", f"range foo {MANY}", 30_000, None),
+                ("Put of 256 bytes, 100 connections", f"{SMALL_PUTS} {SPREAD}", 30_000, None),
+                ("Linearizable read, 100 connections", f"range foo {SPREAD}", 30_000, None),
                 ("Transaction of 4 KB, 100 clients", TRANSACTIONS, 7500, None)):
             total = contender.scaled(count)
             cpu, result = cluster.cpu_seconds_of(lambda: contender.load(cluster, f"{arguments} --total {total}", members))
