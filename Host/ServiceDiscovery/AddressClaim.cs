@@ -16,8 +16,11 @@ internal sealed record AddressClaim(EndpointRecord Own, string Key, long Revisio
     /// <param name="folder">The prefix of all services.</param>
     public async Task ShareWhenContestedAsync(IEtcd etcd, string folder, CancellationToken held)
     {
-        var isContested = Own.Owner is not null && await etcd.ListAndWatchAsync(EtcdRange.Prefix(folder), held)
-            .AnyAsync(update => update.Events.Any(IsContestedBy), held).ConfigureAwait(false);
+        // With a listing, every instance would read the entries of all others as the store returns from an outage.
+        // If the watch fails, as after a compaction, the instance registers again and so is the latest owner.
+        var later = new EtcdWatchOptions { FromRevision = Revision + 1 };
+        var isContested = Own.Owner is not null && await etcd.WatchAsync(EtcdRange.Prefix(folder), later, held)
+            .AnyAsync(IsContestedBy, held).ConfigureAwait(false);
         if (isContested)
         {
             // A successor with the same name has taken over the key, which must not vanish with this lease.

@@ -21,6 +21,8 @@ internal sealed class Registration(
     /// </summary>
     private IEtcdKeptLease? _holding;
 
+    private string Folder => KeyNames.Folder(options.Prefix);
+
     private bool IsInTest => Context.IsInTestKit || _advertised.IsInMemory;
 
     public override Task StartedAsync(CancellationToken cancellationToken)
@@ -139,14 +141,15 @@ internal sealed class Registration(
 
     private async Task<AddressClaim[]> RegisterAsync(IEtcdKeptLease lease, CancellationToken cancellationToken)
     {
+        var entries = await EntriesAsync(cancellationToken).ConfigureAwait(false);
         _mayHaveCallers = true;
-        var puts = _addresses.Aggregate(
+        var puts = entries.Aggregate(
             etcd.Transaction(), (txn, address) => txn.ThenPut(address.KeyBelow(target), address.ToJson(), lease.Id));
         var written = await puts.CommitAsync(cancellationToken).ConfigureAwait(false);
         var keys = string.Join(", ", _addresses.Select(address => address.KeyBelow(target)));
         Log.LogInformation("registered this instance as {Keys}", keys);
         await ReplaceHoldingAsync(lease).ConfigureAwait(false);
-        return [.. _addresses.Select(own => new AddressClaim(own, own.KeyBelow(target), written.Revision, lease.Id))];
+        return [.. entries.Select(own => new AddressClaim(own, own.KeyBelow(target), written.Revision, lease.Id))];
     }
 
     private Task ReplaceHoldingAsync(IEtcdKeptLease lease)
@@ -156,21 +159,33 @@ internal sealed class Registration(
         return former is null || former == lease ? Task.CompletedTask : ReleaseAsync([former]);
     }
 
-    private async Task ShareAsync(AddressClaim claim, CancellationToken held)
+    /// <summary>
+    /// An owner that cannot see a later one never gives up its claim. Callers would drop it for good, because of an
+    /// entry that any other service may write.
+    /// </summary>
+    private async Task<EndpointRecord[]> EntriesAsync(CancellationToken cancellationToken)
     {
-        var folder = KeyNames.Folder(options.Prefix);
         try
         {
-            await claim.ShareWhenContestedAsync(etcd, folder, held).ConfigureAwait(false);
+            if (_addresses.Any(static address => address.Owner is not null))
+            {
+                await etcd.CountAsync(EtcdRange.Prefix(Folder), cancellationToken).ConfigureAwait(false);
+            }
+
+            return _addresses;
         }
         catch (EtcdException failure) when (failure.Error == EtcdError.PermissionDenied)
         {
-            Log.LogInformation(
-                "if another running service also binds {Address}, grant read permission on {Prefix}, or callers drop "
-                + "this instance",
-                claim.Own.Address,
-                folder);
+            Log.LogWarning(
+                "grant read permission on {Prefix}, or callers notice a reused address only when its old lease expires",
+                Folder);
+            return [.. _addresses.Select(static address => address with { Owner = null })];
         }
+    }
+
+    private async Task ShareAsync(AddressClaim claim, CancellationToken held)
+    {
+        await claim.ShareWhenContestedAsync(etcd, Folder, held).ConfigureAwait(false);
 
         // Registering again would claim the address back, and the two would take turns without end.
         await Task.Delay(Timeout.InfiniteTimeSpan, Time, held).ConfigureAwait(false);

@@ -86,6 +86,15 @@ public abstract class RegistrationContract(ContractStore store)
     }
 
     [Fact]
+    public async Task Instance_that_could_not_see_a_later_owner_names_none()
+    {
+        await using var app = await Builder(new WriteOnlyEtcd(Etcd)).ServeAsync("hello");
+
+        Assert.Contains("\"Owner\":null", (await EntryAsync()).ToString(), StringComparison.Ordinal);
+        await app.StopAsync();
+    }
+
+    [Fact]
     public async Task Stopping_instance_withdraws_and_serves_until_the_drain_delay_has_passed()
     {
         var time = new FakeTimeProvider();
@@ -131,6 +140,9 @@ public abstract class RegistrationContract(ContractStore store)
     private sealed class WriteOnlyEtcd(IEtcd inner) : DelegatingEtcd(inner)
     {
         public TaskCompletionSource Refused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override Task<long> CountAsync(EtcdRange range, CancellationToken cancellationToken = default)
+            => throw new EtcdException(EtcdError.PermissionDenied);
 
         public override IAsyncEnumerable<EtcdUpdate> ListAndWatchAsync(
             EtcdRange range, CancellationToken cancellationToken = default)

@@ -251,6 +251,19 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
         Assert.Equal(successor, (await Etcd.GetAsync(key))!.Lease);
     }
 
+    [Fact]
+    public async Task Claim_finds_a_later_owner_without_listing_all_services()
+    {
+        var own = new EndpointRecord(null, "127.0.0.1", 1) { Owner = "us" };
+        var key = $"{_prefix}/cart/1";
+        var claim = new AddressClaim(own, key, await Etcd.PutAsync(key, own.ToJson()), default);
+        await PutAsync("basket/1", owner: "other");
+
+        await claim.ShareWhenContestedAsync(new Unlisted(Etcd), _prefix, default).WaitAsync(Application.WaitTimeout);
+
+        Assert.Equal((own with { Owner = null }).ToJson(), (await Etcd.GetAsync(key))!.ToString());
+    }
+
     private Task<LeaseId> PutAsync(string key, string? owner) => Etcd.PutExpiringAsync(
         $"{_prefix}/{key}", new EndpointRecord(null, "127.0.0.1", 1) { Owner = owner }.ToJson(), Hour);
 
@@ -312,6 +325,12 @@ public sealed class RegistrationSpec(ContractStore.Embedded store) : IClassFixtu
         public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
+
+    private sealed class Unlisted(Etcd inner) : DelegatingEtcd(inner)
+    {
+        public override IAsyncEnumerable<EtcdUpdate> ListAndWatchAsync(
+            EtcdRange range, CancellationToken cancellationToken = default) => throw new NotSupportedException();
     }
 
     private sealed class SilentEtcd(Etcd inner) : DelegatingEtcd(inner)
