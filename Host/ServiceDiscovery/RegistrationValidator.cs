@@ -13,13 +13,13 @@ internal sealed class RegistrationValidator(string service) : IValidateOptions<E
             ? ValidateOptionsResult.Fail($"the service '{service}': {nameof(EtcdRegistrationOptions)}.{problem}")
             : ValidateOptionsResult.Success;
 
-    // The upper limits keep the durations within the range of a timer.
+    // Configuration binds "1" as one day, during which no health check would be followed.
     private static string? ProblemOf(EtcdRegistrationOptions options) => options switch
     {
         { Prefix: null } => "Prefix must not be null",
         _ when !TimeToLiveOption.IsValid(options.TimeToLive) => TimeToLiveOption.Rule,
-        { CheckInterval.TotalDays: <= 0 or > 1 } => "CheckInterval must be above zero and at most a day",
-        { DrainDelay.TotalDays: < 0 or > 1 } => "DrainDelay must be between zero and a day",
+        { CheckInterval.TotalDays: <= 0 or >= 1 } => "CheckInterval must be above zero and below a day, as in 00:00:05",
+        { DrainDelay.TotalDays: < 0 or >= 1 } => "DrainDelay must be zero or more and below a day, as in 00:00:03",
         { Host: not null, Subnet: not null } => "Host and Subnet are both set; set only one",
         { Host: { } host } when AdvertisedAddresses.ParseHost(host) is null
             => $"Host is '{host}'; use a name or an IP address that callers can reach, without a port",

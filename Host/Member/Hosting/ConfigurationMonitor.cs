@@ -19,6 +19,10 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
 
     public bool HasUnloadedSource => Providers.Any(static provider => !provider.IsStarted);
 
+    // xUnit also sets a context, but on background threads.
+    private static bool IsUiThread => Thread.CurrentThread.GetApartmentState() == ApartmentState.STA
+        || (SynchronizationContext.Current is not null && !Thread.CurrentThread.IsBackground);
+
     private IEnumerable<EtcdConfigurationProvider> Providers
         => EtcdStartup.ProvidersOf(services.GetService<IConfiguration>());
 
@@ -62,12 +66,20 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
             $"no configuration source has the prefix '{name}'; spell it as in the call of AddEtcdConfiguration");
     }
 
-    /// <summary>Gives <see cref="Load"/> a thread of its own to block, and the start's token and timeout.</summary>
+    /// <summary>Gives <see cref="Load"/> a thread to block, and the start's token and timeout.</summary>
     public async Task StartHostAsync(IHost host, CancellationToken cancellationToken)
     {
         using var aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         aborted.CancelAfter(StartupTimeout() ?? Timeout.InfiniteTimeSpan);
         _startAborted = aborted.Token;
+        if (IsUiThread)
+        {
+            // A hosted service that creates a window would throw on any other thread.
+            await host.StartAsync(cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        // Members that one thread starts would otherwise wait for each other's quorum.
         await Task.Factory.StartNew(
             () => host.StartAsync(cancellationToken),
             CancellationToken.None,
@@ -96,6 +108,7 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
         Task.WhenAll(Providers.Select(provider => provider.AttachAsync(Store, loggers)))
             .Observed().WaitAsync(aborted.Token).GetAwaiter().GetResult();
         unloaded.ForEach(static provider => provider.ResumeReloads());
+        Providers.ToList().ForEach(provider => provider.WarnOfIgnoredOptions(services));
         return this;
     }
 

@@ -99,6 +99,27 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         return SharedOptions.Validate(services, Name, source);
     }
 
+    /// <summary>A test that redirects a loaded source would otherwise run with production's values unnoticed.</summary>
+    public void WarnOfIgnoredOptions(IServiceProvider services)
+    {
+        if (_isConfigured)
+        {
+            return;
+        }
+
+        var used = (source.Endpoints, source.Store, source.IsJsonDocument);
+        var wanted = new EtcdConfigurationSource(Name);
+        (wanted.Endpoints, wanted.Store, wanted.IsJsonDocument) = used;
+        SharedOptions.Configure(services, Name, wanted, static _ => true);
+        if ((wanted.Endpoints, wanted.Store, wanted.IsJsonDocument) != used)
+        {
+            _log.LogWarning(
+                "{Subject} ignores Configure<EtcdConfigurationSource>, because it began to load before the host was "
+                + "built; move Endpoints or Store from its callback to Configure",
+                Subject);
+        }
+    }
+
     /// <summary>Supplies the application's loggers, and its store if the source has none.</summary>
     public Task AttachAsync(Func<IEtcd> etcd, ILoggerFactory? loggers)
     {

@@ -120,6 +120,8 @@ public sealed class HostingConventionsSpec : IDisposable
     [InlineData("cart:Subnet=10.0.0.0", "Subnet is '10.0.0.0'")]
     [InlineData("cart:Subnet=10.0.0.0/8 cart:Host=a.test", "Host and Subnet")]
     [InlineData("cart:CheckInterval=0", "CheckInterval")]
+    [InlineData("cart:CheckInterval=1", "CheckInterval")]
+    [InlineData("cart:DrainDelay=1", "DrainDelay")]
     [InlineData("job:TimeToLive=0", "EtcdLeaderOptions.TimeToLive")]
     [InlineData("locks:TimeToLive=0", "EtcdDistributedLockOptions.TimeToLive")]
     public async Task Invalid_bound_option_fails_the_start(string settings, string expected)
@@ -225,6 +227,65 @@ public sealed class HostingConventionsSpec : IDisposable
         await cancel.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+    }
+
+    [Fact]
+    public async Task Start_on_a_ui_thread_creates_hosted_services_there_with_stored_configuration()
+    {
+        await using var store = Application.Start(_data);
+        await store.Etcd.PutAsync("config/Tax", "7");
+        (Thread?, string?) seen = default;
+        _builder.AddEtcdConfiguration("config/").Services.AddSingleton<IEtcd>(store.Etcd).AddHostedService(_ =>
+        {
+            seen = (Thread.CurrentThread, _builder.Configuration["Tax"]);
+            return new Till(Options.Create(new Shop()));
+        });
+        using var host = _builder.Build();
+        var start = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var ui = new Thread(() =>
+        {
+            SynchronizationContext.SetSynchronizationContext(new BlockedContext());
+            start.SetResult(host.StartAsync());
+        });
+
+        ui.Start();
+        await start.Task.Unwrap().WaitAsync(Application.WaitTimeout);
+
+        Assert.Equal((ui, "7"), seen);
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData("config/", "Endpoints=URL", true)]
+    [InlineData("", "IsJsonDocument=true", true)]
+    [InlineData("", "Optional=true", false)]
+    [InlineData("other/", "Endpoints=URL", false)]
+    public async Task Source_that_has_loaded_warns_of_options_that_redirect_it(string name, string setting, bool warns)
+    {
+        using var log = new RecordedLog();
+        await using var store = Application.Start(_data);
+        Set(setting.Replace("URL", _down));
+        _builder.AddEtcdConfiguration("config/", source => source.Store = store.Etcd).Services
+            .AddSingleton<ILoggerFactory>(log).Configure<EtcdConfigurationSource>(name, _builder.Configuration);
+
+        await _builder.RunAsync();
+
+        Assert.Equal(warns, log.Has(LogLevel.Warning, "ignores Configure"));
+    }
+
+    [Fact]
+    public Task Replaced_options_keep_a_test_away_from_the_configured_files()
+    {
+        var (services, data, real) = (_builder.Services, $"{_data.Path}/test", $"{_data.Path}/real");
+        services.AddEtcd(etcd => (etcd.DataDirectory, etcd.WalDirectory) = ($"{real}/data", $"{real}/wal"));
+
+        services.AddSingleton(Options.Create(new EtcdOptions { DataDirectory = data }));
+
+        return _builder.RunAsync(async root =>
+        {
+            await root.GetRequiredService<IEtcd>().PutAsync("a", "1");
+            Assert.False(Directory.Exists(real));
+        });
     }
 
     [Fact]
@@ -450,6 +511,14 @@ public sealed class HostingConventionsSpec : IDisposable
     private sealed class Job : IEtcdLeaderWorker
     {
         public Task RunAsync(IEtcdHeldKey term, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class BlockedContext : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+            // A UI thread that waits for the start runs no callbacks.
+        }
     }
 
     private sealed class Fake() : DelegatingEtcd(null!);
