@@ -67,10 +67,6 @@ internal sealed record RunHeader
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ColdStartTerm { get; init; }
 
-    /// <summary>Whether the run is known to be no cold start. Releases before 0.6.0 recorded neither fact.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsWarm { get; init; }
-
     /// <summary>Whether the uploader set out to store a base at the start.</summary>
     public required bool PlansBase { get; init; }
 

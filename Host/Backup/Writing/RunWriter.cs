@@ -117,7 +117,6 @@ internal sealed class RunWriter
             Start = start.NotBefore(End.Time),
             Parent = Head is null ? null : new RunLink(Head.Run, End),
             ColdStartTerm = Head is not null && End.Position.Term < _context.FirstTerm ? _context.FirstTerm : null,
-            IsWarm = Head is not null && End.Position.Term >= _context.FirstTerm,
             PlansBase = plansBase,
             Base = Base,
             IsCovered = IsCovered && start.Index == End.Index,

@@ -1,6 +1,5 @@
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
-using ActorEtcd.Host.Tools.Recovery.Sources;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Messages;
@@ -226,28 +225,6 @@ public sealed class ColdStartRetentionSpec
         var report = (await RecoverTool.RunAsync("--from", dir.Path, "--choose", id, "-wjson")).Report();
 
         Assert.Equal(original.Leader.Position.Revision, report.GetProperty("sourceRevision").GetInt64());
-    }
-
-    [Fact]
-    public async Task Recovery_tells_an_election_from_a_cold_start_even_after_that_has_expired()
-    {
-        var original = await RunningAsync(Hour, members: 2);
-        var first = original.Term;
-        original.Elect(1);
-        await original.RunAsync(puts: 1);
-        Assert.Equal(first, await RunningSinceAsync(original));
-
-        var copy = original.Clone();
-        await copy.RunAsync(puts: 1);
-        Assert.True(await RunningSinceAsync(copy) > original.Term);
-        await ChurnAsync(copy, hours: 3);
-        Assert.True(await RunningSinceAsync(copy) > original.Term);
-
-        static async Task<long?> RunningSinceAsync(BackupRig rig)
-        {
-            var quiet = new RestoreProgress(static _ => { });
-            return new TimelineSource("t", "", rig.Archive, await rig.TimelineAsync(), quiet).Facts.RunningSinceTerm;
-        }
     }
 
     private static Task<BackupCatalog> CatalogAsync(BackupRig rig) => BackupCatalog.ReadAsync(rig.Archive, default);

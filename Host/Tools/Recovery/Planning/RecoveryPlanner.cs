@@ -113,10 +113,7 @@ internal sealed class RecoveryPlanner
         var wentOn = later.Follows(earlier) || (hasLaterLeader && !earlier.Follows(later));
         var hasSameState = later.Hash is not null
             && (later.Hash, later.Revision, later.Access) == (earlier.Hash, earlier.Revision, earlier.Access);
-        var keptRunning = _sources.Any(backup => backup.RunningSinceTerm <= backup.Log.LastTermSharedWith(earlier.Log)
-            && backup.Log.LastTermSharedWith(later.Log) == later.Log.LastTerm);
-        return earlier.Kind == SourceKind.Directory && wentOn && !hasSameState && !keptRunning
-            && HasQuorumUpTo(earlier);
+        return earlier.Kind == SourceKind.Directory && wentOn && !hasSameState && HasQuorumUpTo(earlier);
     }
 
     private bool IsForkedTimeline(SourceFacts source) => source.Kind == SourceKind.Timeline && _given

@@ -47,9 +47,6 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>The index at which a timeline begins, or the last term of a snapshot.</summary>
     public long FirstIndex { get; init; }
 
-    /// <summary>The term after which a timeline is known to have no cold start.</summary>
-    public long? RunningSinceTerm { get; init; }
-
     /// <summary>Timelines with the same value are branches of one fork.</summary>
     public string? ArchiveDirectory { get; init; }
 

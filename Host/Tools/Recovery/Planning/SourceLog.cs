@@ -32,9 +32,6 @@ internal sealed record SourceLog(ulong ClusterId, TermHistory? Terms, long LastT
             .Max(start => (long?)Math.Min(EndOf(start.Term), other.EndOf(start.Term)));
     }
 
-    /// <summary>The term of the last entry that both logs are proved to have.</summary>
-    public long? LastTermSharedWith(SourceLog other) => SharedWith(other) is { } index ? Terms!.At(index)?.Term : null;
-
     /// <summary>Whether this log has all of the other, apart from a tail that a later leader has replaced.</summary>
     public bool Covers(SourceLog other) => SharedWith(other) is { } shared
         && (shared == other.LastIndex

@@ -60,7 +60,6 @@ internal sealed class TimelineSource(
     private static SourceFacts Describe(string name, string url, BackupTimeline timeline)
     {
         var end = timeline.End;
-        var lastStart = timeline.Slices.LastOrDefault(static slice => !slice.Run.IsWarm) ?? timeline.Slices[0];
         return new SourceFacts(name, SourceKind.Timeline)
         {
             Log = new SourceLog(timeline.ClusterId, timeline.Terms, end.Position.Term, end.Index, end.Index),
@@ -68,7 +67,6 @@ internal sealed class TimelineSource(
             Host = timeline.Host,
             Time = end.Time,
             FirstIndex = timeline.Slices[0].Run.Start.Index,
-            RunningSinceTerm = lastStart.End.Position.Term,
             ArchiveDirectory = $"{url}/{timeline.Directory}",
             Addresses = [.. timeline.Addresses.Select(static address => address.Url)],
             Origin = timeline.Slices.Select(static slice => slice.Run.Origin).OfType<ClusterOrigin>().LastOrDefault(),

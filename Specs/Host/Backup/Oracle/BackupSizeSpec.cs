@@ -89,7 +89,7 @@ public sealed class BackupSizeSpec(ITestOutputHelper output)
 
             var type = ArchiveJson.Default.RunHeader;
             var header = JsonSerializer.Deserialize(ObjectCodec.Decode(name, [.. stored], null), type)!;
-            return rig.Archive.Encode(name, header with { ColdStartTerm = null, IsWarm = false }, type);
+            return rig.Archive.Encode(name, header with { ColdStartTerm = null }, type);
         }
     }
 }

@@ -403,16 +403,13 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Theory]
-    [InlineData("aa aa", 2, "t1")]
-    [InlineData("aa aa", 3, null)]
-    [InlineData("aa aa aabbb", 2, "m3")]
-    [InlineData("aa aa aabbc", 2, null)]
-    public void Source_that_went_on_without_a_quorum_wins_only_if_the_backup_rules_out_a_cold_start(
-        string members, long runningSince, string? chosen)
+    [InlineData("aa aa")]
+    [InlineData("aa aa aabbb")]
+    [InlineData("aa aa aabbc")]
+    public void Source_that_went_on_without_a_quorum_is_neither_chosen_nor_recommended(string members)
     {
-        var plan = Plan([.. Sources(members, ""), Timeline(1, "aabb") with { RunningSinceTerm = runningSince }]);
-        Assert.Equal(chosen, plan.Chosen?.Name);
-        Assert.Null(plan.Recommended);
+        var plan = Plan(Sources(members, "aabb"));
+        Assert.Null(plan.Chosen ?? plan.Recommended);
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class BackupRollbackSpec : IDisposable
         await RestartAsync(member, release: null);
         await RestartAsync(member, release: null);
         var revision = await WriteUntilAsync(member, "a warm run", static catalog =>
-            catalog is { ColdStarts: [_, ..], Timelines: [{ Slices: [.., { Run.IsWarm: true }] }] });
+            catalog is { ColdStarts: [_, ..], Timelines: [{ Slices: [.., { Run.ColdStartTerm: null }] }] });
         await member.TerminateAsync();
         await RunOldToolAsync("verify", Url);
         await AssertOldRestoresAsync(revision);
