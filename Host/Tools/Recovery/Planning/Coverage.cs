@@ -11,7 +11,7 @@ internal static class Coverage
         var isContradicted = (one.Kind == SourceKind.Snapshot || other.Kind == SourceKind.Snapshot)
             && one.Log.SharedWith(other.Log) == other.Log.LastIndex && one.HasKeysOf(other, other.Revision) == false;
         return one.Name == other.Name
-            || (!areBranches && !isContradicted && (one.Log.Covers(other.Log) || HasPassedStateOf(one, other)));
+            || (!areBranches && !isContradicted && (one.Log.Covers(other.Log) || HasStateOf(one, other)));
     }
 
     public static bool HasReplacedTailOf(this SourceFacts one, SourceFacts other)
@@ -23,22 +23,20 @@ internal static class Coverage
             ? own == others
             : null;
 
-    // A cluster that restarted empty repeats ids and positions, so those only say where to look: the keys are the
-    // proof. Changes of users make no revision, and a standby may copy them ahead of the keys.
-    private static bool HasPassedStateOf(SourceFacts one, SourceFacts other)
+    // A restored copy repeats its original's ids and positions, and has passed through its state. So that proves
+    // nothing about later writes, except between a standby and its source, of which only one takes writes.
+    private static bool HasStateOf(SourceFacts one, SourceFacts other)
     {
-        var (own, others) = (one.Log, other.Log);
-
-        // A restored copy passes its original's state too, so only a nonce may outrank a log that has nonces.
-        var isLater = others.Terms is null && one.Voters.SequenceEqual(other.Voters)
-            && (own.LastTerm, own.LastIndex).CompareTo((others.LastTerm, others.LastIndex)) >= 0;
-        var hasEntry = (others.Terms is null && own.HasPositionOf(others))
-            || (isLater && own.LastTerm == others.LastTerm);
         var hasKeys = (one.Hash is not null && one.Hash == other.Hash)
             || (one.HasKeysOf(other, other.Revision) == true && !other.HasV2Data);
-        var hasAccess = one.Access.Version >= other.Access.Version && (one.Access == other.Access || hasEntry
-            || (one.CommittedRevision, one.Access.Version).CompareTo((other.Revision, other.Access.Version)) > 0);
-        return (hasEntry || isLater || one.Follows(other) || other.Follows(one)) && !one.IsOtherClusterThan(other)
-            && one.Revision >= other.Revision && hasKeys && hasAccess;
+        if (one.Follows(other) || other.Follows(one))
+        {
+            // Changes of users make no revision, and a standby may copy them ahead of the keys.
+            var hasAccess = one.Access == other.Access || one.Access.Version > other.Access.Version;
+            return hasKeys && hasAccess && one.Revision >= other.Revision;
+        }
+
+        var isEqual = hasKeys && (one.Revision, one.Access) == (other.Revision, other.Access);
+        return isEqual && other.Log.Terms is null && !one.IsOtherClusterThan(other);
     }
 }

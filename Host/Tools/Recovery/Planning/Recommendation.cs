@@ -18,10 +18,10 @@ internal static class Recommendation
     private static bool IsAhead(SourceFacts one, SourceFacts other)
     {
         // Equal flags give a standby the id of its source, but it counts its own terms.
-        var isLaterTerm = (one.Log.ClusterId, one.IsStandby) == (other.Log.ClusterId, other.IsStandby)
-            && one.Log.LastTerm > other.Log.LastTerm;
+        var isLater = (one.Log.ClusterId, one.IsStandby) == (other.Log.ClusterId, other.IsStandby)
+            && (one.Log.LastTerm, one.Log.LastIndex).CompareTo((other.Log.LastTerm, other.Log.LastIndex)) > 0;
         return !one.Log.HasForkedFrom(other.Log)
-            && (isLaterTerm ? one.Revision >= other.CommittedRevision : one.CommittedRevision > other.Revision);
+            && (isLater ? one.Revision >= other.CommittedRevision : one.CommittedRevision > other.Revision);
     }
 
     // An undeclared copy is a billion revisions ahead, and an unrelated cluster may share the backup URL.

@@ -76,14 +76,12 @@ internal sealed class RecoveryPlanner
     }
 
     // Of several sources with one log, only the furthest is replayed, and so has a state to compare.
-    // A snapshot must not link an idle cluster to the copy that was made from it.
     private bool Reaches(SourceFacts one, SourceFacts other) => one.Covers(other) || _current.Any(via =>
-        one.Log.SharedWith(other.Log) is null && via.Damage.IsEmpty && one.Covers(via) && via.Covers(other)
-        && (via.Log.ClusterId == other.Log.ClusterId || !one.IsOtherClusterThan(other)));
+        one.Log.SharedWith(other.Log) is null && via.Log.SharedWith(other.Log) is not null
+        && via.Damage.IsEmpty && one.Covers(via) && via.Covers(other));
 
-    // A replay to an earlier state ends too soon to be compared with a standby or a snapshot, and needs neither.
-    private bool IsNeedless(SourceFacts source) => _current.Any(one => _request.IsWithin(one)
-        && (source.Follows(one) || (source.Log.Terms is null && one.Log.HasPositionOf(source.Log)))
+    // A replay to an earlier state ends too soon to be compared with a standby, and needs none.
+    private bool IsNeedless(SourceFacts source) => _current.Any(one => _request.IsWithin(one) && source.Follows(one)
         && (one.HasKeysOf(source, _request.Revision ?? 0) ?? source.Unusable is not null));
 
     // A snapshot or a standby has no record of incidents. If only the furthest source were examined, a snapshot of a

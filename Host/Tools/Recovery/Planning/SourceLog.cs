@@ -37,10 +37,6 @@ internal sealed record SourceLog(ulong ClusterId, TermHistory? Terms, long LastT
         && (shared == other.LastIndex
             || (other.CommitIndex <= shared && LastTerm > other.LastTerm && !RepeatsTermOf(other)));
 
-    /// <summary>Whether an entry has the term and the index at which the other ends. A copy may have one too.</summary>
-    public bool HasPositionOf(SourceLog other)
-        => other.LastIndex <= LastIndex && Terms?.At(other.LastIndex)?.Term == other.LastTerm;
-
     /// <summary>Whether both logs end with the same entry, and so must lead to the same state.</summary>
     public bool HasSameEnd(SourceLog other) => LastIndex == other.LastIndex && SharedWith(other) == LastIndex;
 

@@ -189,26 +189,47 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Theory]
-    [InlineData("aa", "m1")]
+    [InlineData("aa", null)]
+    [InlineData("AAA", null)]
     [InlineData("aaa", "m1")]
     [InlineData("aaaa", null)]
     [InlineData("aaab", null)]
     [InlineData("AA", null)]
     [InlineData("AAAA", null)]
     [InlineData("aabb", null)]
-    public void Snapshot_without_a_manifest_is_compared_by_its_position_and_its_keys(string log, string? chosen)
+    public void Snapshot_without_a_manifest_needs_a_choice_unless_it_is_equal(string log, string? chosen)
         => Assert.Equal(chosen, Plan(Hashed(Member(1, "aaa")), Snapshot(log)).Chosen?.Name);
 
     [Fact]
-    public void Later_snapshot_needs_a_choice_if_it_is_compacted_has_other_members_or_would_lose_v2_keys()
+    public void Copy_does_not_win_over_a_source_without_nonces_by_having_had_its_keys()
     {
-        var (member, snapshot) = (Hashed(Member(1, "aaa")), Snapshot("aaaa"));
-        member = member with { Log = member.Log with { Terms = null } };
-        Assert.Equal("db", Plan(member, snapshot).Chosen?.Name);
-        AssertAsks(Unproved, member, snapshot with { KeyHashes = snapshot.KeyHashes.Remove(3) });
-        AssertAsks(Unproved, member, snapshot with { Voters = [new(1)] });
-        AssertAsks(Unproved, member with { HasV2Data = true }, snapshot);
+        SourceFacts[] originals = [Snapshot("aa"), OfEtcd(1, "aa")];
+        SourceFacts[] copies =
+        [
+            Snapshot("aaaa"), OfEtcd(1, "aaaa"), Hashed(Member(1, "aaaa")), Hashed(Timeline(1, "aaaa")),
+            Hashed(Source("db", SourceKind.Snapshot, "aaaa")), Snapshot("aa") with { Access = (1, 1) },
+        ];
+        foreach (var original in originals)
+        {
+            Assert.All(copies, copy => AssertAsks(Unproved, original, copy with { Name = "copy" }));
+            AssertAsks(Unproved, original, Hashed(Timeline(1, "aa")), Hashed(Member(2, "aaaa")));
+        }
     }
+
+    [Fact]
+    public void Equal_sources_without_nonces_need_no_choice_and_lose_no_v2_keys()
+    {
+        Assert.Equal("m1", Plan(Snapshot("aa"), OfEtcd(2, "aa"), OfEtcd(1, "aa")).Chosen?.Name);
+        Assert.Equal("m2", Plan(OfEtcd(1, "aa"), OfEtcd(2, "aa") with { HasV2Data = true }).Chosen?.Name);
+    }
+
+    [Fact]
+    public void Longest_log_of_etcd_is_recommended_although_its_commit_index_lags()
+        => Assert.Equal("m2", Plan(OfEtcd(1, "aa|a"), OfEtcd(2, "aa|aa")).Recommended?.Name);
+
+    [Fact]
+    public void Later_keys_do_not_cover_a_standby_with_other_users_at_the_same_version() => AssertAsks(
+        Unproved, Hashed(Member(1, "aaa")) with { Access = (1, 1) }, Hashed(Standby("aa")) with { Access = (1, 2) });
 
     [Fact]
     public void Replacement_supersedes_only_what_its_recovery_has_seen()
@@ -452,11 +473,12 @@ public sealed class RecoveryPlannerSpec
     }
 
     [Fact]
-    public void Compacted_log_covers_only_a_snapshot_that_cannot_give_the_wanted_state()
+    public void Log_that_only_has_the_position_of_a_snapshot_needs_a_choice_for_any_state()
     {
         AssertAsks(Unproved, Member(1, "AAA"), Snapshot("aa"));
-        SourceFacts[] sources = [Member(1, "aaaa"), Snapshot("aa") with { Unusable = "it gives only revision 2" }];
-        Assert.Equal("m1", RecoveryPlanner.Plan(sources, new(IsEarlierState: true) { Revision = 3 }).Chosen?.Name);
+        SourceFacts[] sources = [Member(1, "AAAA"), Snapshot("aa") with { Unusable = "it gives only revision 2" }];
+        var plan = RecoveryPlanner.Plan(sources, new(IsEarlierState: true) { Revision = 3 });
+        Assert.Equal((null, "m1"), (plan.Chosen?.Name, plan.Recommended?.Name));
     }
 
     [Fact]
@@ -509,6 +531,9 @@ public sealed class RecoveryPlannerSpec
         Log = Member(9, log).Log with { ClusterId = 20 },
         Standby = new(StandbyPhase.Following, of),
     };
+
+    private static SourceFacts OfEtcd(int number, string log)
+        => Hashed(Member(number, log)) with { Log = Member(number, log).Log with { Terms = null } };
 
     private static SourceFacts Snapshot(string log)
     {
