@@ -18,6 +18,9 @@ internal sealed record Disaster(Era[] History, Remnant[] Sources)
         [Era.Early, Era.Production, Era.Recovered],
     ];
 
+    /// <summary>Without them, a restored copy would leave the same sources.</summary>
+    public bool HasNonces { get; init; } = true;
+
     public IEnumerable<string> Flags => Sources.Select(static source => $"--from={source.Path}");
 
     /// <summary>

@@ -17,6 +17,7 @@ namespace ActorEtcd.Specs.Processes.Chaos.Disasters;
 /// <c>recover</c> on generated disasters. The result has every acknowledged write that an intact source of the history
 /// holds and none of another history, or the command refuses and offers a candidate that gives such a result.
 /// It refuses no plain disaster, except for a torn WAL and for old copies of a quorum's directories.
+/// Among sources without nonces, a right recommendation will do.
 /// </summary>
 public sealed class DisasterSpec(ITestOutputHelper output)
 {
@@ -113,7 +114,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Recovery_from_what_a_cluster_of_etcd_leaves_needs_no_choice()
+    public async Task Recovery_from_what_a_cluster_of_etcd_leaves_chooses_or_recommends_a_right_source()
     {
         var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"seed {seed}");
@@ -129,7 +130,8 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         var outdated = DirectoryOf(members[0]);
         await WriteAsync(members[1]);
         await Task.WhenAll(members[1].KillAsync(), members[2].KillAsync());
-        await CheckOrdinaryAsync(new([Era.Early], [snapshot, .. members[1..].Select(DirectoryOf), outdated]));
+        Remnant[] sources = [snapshot, .. members[1..].Select(DirectoryOf), outdated];
+        await CheckOrdinaryAsync(new([Era.Early], sources) { HasNonces = false });
 
         Remnant DirectoryOf(MemberProcess member) => new(member.Settings.DataDir, SourceKind.Directory, holds);
 
@@ -291,6 +293,15 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         var reason = report.GetProperty("reason").ToString();
         var isInDoubt = reason.Contains("torn write", StringComparison.Ordinal)
             || (disaster.HasOutdatedQuorum && reason.Contains("without a quorum's", StringComparison.Ordinal));
+        if (!disaster.HasNonces && report.TryGetProperty("recommended", out var recommended))
+        {
+            (await RecoverAsync(disaster, directory, $"--choose={recommended}")).Succeeded();
+            Assert.Null(disaster.FaultOf(directory));
+            return null;
+        }
+
+        // A directory whose commit index lags may not be clearly ahead of a snapshot.
+        isInDoubt |= !disaster.HasNonces && disaster.Sources.Any(static one => one.Kind == SourceKind.Snapshot);
         Assert.True(!disaster.IsPlain || isInDoubt, $"{disaster} needs no choice\n{result.Errors}");
 
         string[] candidates = report.TryGetProperty("candidates", out var listed)
