@@ -9,6 +9,9 @@ internal sealed class ExpectedHandshake
     /// <summary>Whether a refusal for dates gets its own alert. etcd's clients send none.</summary>
     public bool ReportsDates { get; init; }
 
+    /// <summary>Whether a server that verifies clients resumes no session, although its options allow that.</summary>
+    public bool ForbidsResumption { get; init; }
+
     private byte[]? _accepted;
 
     public bool HasBegun { get; set; }

@@ -35,6 +35,12 @@ internal static unsafe partial class OpenSslHandshake
     [LibraryImport(Ssl, EntryPoint = "SSL_set_verify")]
     private static partial void SetVerify(nint ssl, int mode, delegate* unmanaged[Cdecl]<int, nint, int> callback);
 
+    [LibraryImport(Ssl, EntryPoint = "SSL_set_options")]
+    private static partial ulong SetOptions(nint ssl, ulong options);
+
+    [LibraryImport(Ssl, EntryPoint = "SSL_set_session_id_context")]
+    private static partial int SetSessionIdContext(nint ssl, ReadOnlySpan<byte> scope, uint length);
+
     [LibraryImport(Ssl, EntryPoint = "SSL_certs_clear")]
     private static partial void ClearCertificates(nint ssl);
 

@@ -22,6 +22,7 @@ internal static unsafe partial class OpenSslHandshake
     private const int ContextClass = 1;
     private const int HandshakeStart = 0x10;
     private const int DemandCertificate = 0x03;
+    private const ulong NoTicket = 1 << 14;
     private const int AddChainCertificate = 89;
     private const int CertificateExpired = 10;
     private const int CertificateRejected = 28;
@@ -102,6 +103,11 @@ internal static unsafe partial class OpenSslHandshake
             SetVerify(ssl, DemandCertificate, &OnCertificate);
         }
 
+        if (handshake.ForbidsResumption)
+        {
+            ForbidResumption(ssl);
+        }
+
         if (handshake.Certificate is { } shown)
         {
             ClearCertificates(ssl);
@@ -114,6 +120,17 @@ internal static unsafe partial class OpenSslHandshake
 
             GC.KeepAlive(shown);
         }
+    }
+
+    private static void ForbidResumption(nint ssl)
+    {
+        // A ticket is then only a key of the session cache. TLS 1.3 must still send one: it carries the ACK of the
+        // client's last handshake message, for which a client without TCP_NODELAY would wait 40 ms.
+        _ = SetOptions(ssl, NoTicket);
+
+        // A server that verifies clients neither caches nor resumes a session without an id context. The sessions of
+        // another listener with the same certificate, and so the same cache, have one, and do not match.
+        _ = SetSessionIdContext(ssl, ""u8, length: 0);
     }
 
     // Called for each certificate in the chain; the decision is made at the leaf. OpenSSL's own verdict is ignored because it does not

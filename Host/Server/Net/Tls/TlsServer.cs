@@ -16,6 +16,9 @@ internal sealed class TlsServer
     private readonly CertificateVerifier? _clients;
     private readonly ILogger _logger;
 
+    /// <summary>The hooks have missed a handshake, as on a context that the host application created first.</summary>
+    private volatile bool _lacksHooks;
+
     /// <exception cref="ActorEtcd.Host.Config.ConfigException">A file is missing or invalid.</exception>
     public TlsServer(TlsFiles files, ILogger logger)
     {
@@ -56,7 +59,11 @@ internal sealed class TlsServer
     };
 
     /// <summary>Call it in the execution context of the next handshake, so that a rejected client gets an alert.</summary>
-    public void ExpectHandshake() => OpenSslHandshake.Expected = new ExpectedHandshake { Others = _clients is null ? null : IsAcceptable };
+    public void ExpectHandshake() => OpenSslHandshake.Expected = new ExpectedHandshake
+    {
+        Others = _clients is null ? null : IsAcceptable,
+        ForbidsResumption = _clients is not null,
+    };
 
     /// <summary>Clears the handshake state from the execution context.</summary>
     public static void EndHandshake() => OpenSslHandshake.Expected = null;
@@ -77,11 +84,16 @@ internal sealed class TlsServer
         {
             options.ClientCertificateRequired = true;
             options.CertificateChainPolicy = CertificateChain.PolicyFor([]);
-            options.RemoteCertificateValidationCallback = (_, certificate, sent, _)
-                => handshake?.HasAccepted(certificate) == true || IsAcceptable(certificate, sent?.ChainPolicy.ExtraStore ?? []);
+            options.RemoteCertificateValidationCallback = (_, certificate, sent, _) =>
+            {
+                _lacksHooks |= handshake is not { HasBegun: true };
+                return handshake?.HasAccepted(certificate) == true
+                    || IsAcceptable(certificate, sent?.ChainPolicy.ExtraStore ?? []);
+            };
 
-            // A resumed session has no intermediates, so its chain could not be verified.
-            options.AllowTlsResume = false;
+            // A resumed session has no intermediates, so its chain could not be verified. Where possible the hooks
+            // forbid it, because with this option off, .NET creates an OpenSSL context for each handshake.
+            options.AllowTlsResume = handshake is { ForbidsResumption: true } && !_lacksHooks;
         }
 
         return options;

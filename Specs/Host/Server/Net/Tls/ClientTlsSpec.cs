@@ -149,6 +149,33 @@ public sealed class ClientTlsSpec : IDisposable
         await RefusedAsync(server, leaving);
     }
 
+    [Theory]
+    [InlineData(SslProtocols.Tls12)]
+    [InlineData(SslProtocols.Tls13)]
+    public async Task Client_that_would_resume_a_session_is_verified_in_each_handshake(SslProtocols version)
+    {
+        IssuedCertificate leaving = _authority.Issue("leaving");
+        TlsFiles files = Files(requireClients: true) with { RevocationList = _authority.Revoke("list.pem") };
+        await using GrpcTestServer open = await ServeAsync(Files());
+        await using GrpcTestServer server = await ServeAsync(files);
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = "localhost",
+            EnabledSslProtocols = version,
+            CertificateChainPolicy = TrustingTheAuthority(),
+        };
+        CertificateFiles.ReadCertificate(leaving.CertificatePath, leaving.KeyPath).ShowBy(options);
+
+        // This session has no client certificate, so the other listener would refuse a client that resumed it.
+        await ShownAsync(open, options);
+        await ShownAsync(server, options);
+        await ShownAsync(server, options);
+        _authority.Revoke("list.pem", leaving);
+
+        Exception refusal = await Assert.ThrowsAnyAsync<Exception>(() => ShownAsync(server, options));
+        Assert.Equal("remote error: tls: bad certificate", TlsFailure.TextOf(refusal));
+    }
+
     [Fact]
     public async Task Client_whose_certificate_is_issued_for_another_host_is_refused_when_one_is_named()
     {
