@@ -51,6 +51,14 @@
     <type fullname="ActorEtcd.Host.Backup.BackupActor" />
     <type fullname="ActorEtcd.Host.Backup.BackupPlugin" />
   </assembly>
+  <!-- Only what every server creates at its start. Applications keep this assembly whole. -->
+  <assembly fullname="ActorEtcd.Member">
+    <type fullname="ActorEtcd.Client.EtcdEvent" />
+    <type fullname="ActorEtcd.Client.EtcdEventSerializer" />
+    <type fullname="ActorEtcd.Client.EtcdExtension" />
+    <type fullname="ActorEtcd.Client.EtcdWatchEnded" />
+    <type fullname="ActorEtcd.Persistence.Transport.PeerTransport" />
+  </assembly>
   <assembly fullname="ActorEtcd.Server">
     <type fullname="ActorEtcd.Host.Embedding.ServerPlugin" />
     <type fullname="ActorEtcd.Host.Logging.AkkaLastLogger" />
