@@ -1,6 +1,7 @@
 """All clients of a dead member connect to the others at once, with mutual TLS."""
 import asyncio
 import contextlib
+import multiprocessing
 import queue
 import resource
 import threading
@@ -17,7 +18,7 @@ RETRY_SECONDS, PUT_SECONDS, TRIAL_SECONDS = 1, 10, 180
 
 @contextlib.contextmanager
 def staying_clients(ports, context):
-    """Yields a function that puts. They have their own thread, so that they do not queue behind the other clients."""
+    """Yields a function that puts."""
     loop, free = asyncio.new_event_loop(), queue.Queue()
 
     def run(work):
@@ -49,6 +50,38 @@ def staying_clients(ports, context):
         loop.call_soon_threadsafe(loop.stop)
 
 
+def stay(ports, context, parent):
+    """Takes its next step at each message of the parent, and responds when that is done."""
+    with staying_clients(ports, context) as put:
+        parent.recv()
+        with OpenLoop(PUTS_PER_SECOND, lambda number: put("other", str(number))) as load:
+            parent.send("putting")
+            parent.recv()
+            put(KEY, MISSED)
+            parent.send("written")
+            parent.recv()
+        parent.send((load.p99_ms(), load.failures()))
+
+
+@contextlib.contextmanager
+def staying_process(ports, context):
+    """With a shared interpreter lock, a server that keeps serving these clients would slow down the others."""
+    child, parent = multiprocessing.Pipe()
+    process = multiprocessing.get_context("fork").Process(target=stay, args=(ports, context, parent))
+    process.start()
+    parent.close()
+
+    def step():
+        child.send(None)
+        return child.recv()
+
+    try:
+        yield step
+    finally:
+        process.kill()
+        process.join()
+
+
 async def trial(cluster, clients):
     # A follower dies, because etcd's election would otherwise decide the p99. The case failover measures that.
     victim = (cluster.leader() + 1) % 3
@@ -69,18 +102,19 @@ async def trial(cluster, clients):
             retries += 1
             await asyncio.sleep(RETRY_SECONDS)
 
-    with staying_clients(survivors, context) as put, contextlib.ExitStack() as opened:
+    with staying_process(survivors, context) as step, contextlib.ExitStack() as opened:
         for first in range(0, clients, 50):
             await asyncio.gather(*(watch(cluster.ports[victim], b"") for _ in range(min(50, clients - first))))
-        with OpenLoop(PUTS_PER_SECOND, lambda number: put("other", str(number))) as load:
-            died = time.time()
-            cluster.kill(victim)
-            cpu = cluster.cpu_seconds()
-            put(KEY, MISSED)
-            await asyncio.wait_for(asyncio.gather(*(resume(survivors[n % 2]) for n in range(clients))), TRIAL_SECONDS)
-            seconds, cpu = time.time() - died, cluster.cpu_seconds() - cpu
+        step()  # The puts begin.
+        died = time.time()
+        cluster.kill(victim)
+        cpu = cluster.cpu_seconds()
+        step()  # The watched key is written.
+        await asyncio.wait_for(asyncio.gather(*(resume(survivors[n % 2]) for n in range(clients))), TRIAL_SECONDS)
+        seconds, cpu = time.time() - died, cluster.cpu_seconds() - cpu
+        p99_ms, failures = step()
         return {"Until all have their missed event, ms": seconds * 1e3, "Failed attempts": retries,
-                "p99 latency of the other clients' puts, ms": load.p99_ms(), "Failed puts": load.failures(),
+                "p99 latency of the other clients' puts, ms": p99_ms, "Failed puts": failures,
                 "CPU time, ms per client": cpu / clients * 1e3, "Resident memory, MB": cluster.resident_mb()}
 
 
