@@ -176,6 +176,22 @@ public sealed class ClientTlsSpec : IDisposable
         Assert.Equal("remote error: tls: bad certificate", TlsFailure.TextOf(refusal));
     }
 
+    /// <summary>Until then, a client without TCP_NODELAY holds back its request for a delayed ACK.</summary>
+    [Fact]
+    public async Task Client_that_has_sent_its_last_handshake_message_gets_a_packet()
+    {
+        await using GrpcTestServer server = await ServeAsync(Files(requireClients: true));
+        TlsFiles files = FilesOf(_authority.Issue("client")) with { TrustedAuthorities = _authority.Path };
+        var options = new TlsClientContext(files, skipsVerification: false).OptionsFor("localhost");
+        (options.EnabledSslProtocols, options.ApplicationProtocols) = (SslProtocols.Tls13, null);
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(server.EndPoint);
+        using var limit = new CancellationTokenSource(WaitTimeout);
+        await using SslStream tls = await ClientHandshake.MakeAsync(socket.GetStream(), options, limit.Token);
+
+        Assert.Equal(1, await socket.Client.ReceiveAsync(new byte[1], SocketFlags.Peek, limit.Token));
+    }
+
     [Fact]
     public async Task Client_whose_certificate_is_issued_for_another_host_is_refused_when_one_is_named()
     {
