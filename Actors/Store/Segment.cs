@@ -199,6 +199,9 @@ public abstract class Segment : MemoryManager<byte>
     /// <exception cref="SegmentCorruptedException">The segment has no summary, and is corrupt.</exception>
     internal virtual ReadOnlySpan<byte> ReadSummary(scoped ref byte[] buffer) => [];
 
+    /// <summary>The same for any thread. Without a summary, it verifies nothing.</summary>
+    internal virtual ReadOnlySpan<byte> PeekSummary(scoped ref byte[] buffer) => [];
+
     /// <summary>The frame at the offset.</summary>
     /// <exception cref="SegmentCorruptedException">The record is corrupt.</exception>
     internal RecordFrame FrameAt(int offset)

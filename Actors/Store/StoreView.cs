@@ -146,7 +146,40 @@ public sealed class StoreView
     /// </summary>
     internal IEnumerable<StoreRecord> Records() =>
         EventsUnchecked(fromRevision: 0, Revision)
-            .Where(record => record.Revision.Main > CompactRevision || IsKept(record));
+            .Where(record => IsKept(record.Key, record.Revision, record.IsTombstone));
+
+    /// <summary>
+    /// The <see cref="Records"/>, for their revisions and lengths alone. Those that a summary lists are neither read
+    /// nor verified, so their bytes must not be used.
+    /// </summary>
+    internal IEnumerable<StoreRecord> Outline()
+    {
+        byte[] buffer = [];
+        var ahead = new ReadAhead();
+        foreach (var segment in _segments)
+        {
+            var length = segment == _segments[^1] ? _lastLength : segment.Length;
+            var (position, end) = (0, segment.PeekSummary(ref buffer).Length);
+            for (var offset = Segment.HeaderSize; offset < length;)
+            {
+                ReadOnlySpan<byte> summary = buffer.AsSpan(position..end);
+                if (summary.IsEmpty)
+                {
+                    ahead.MoveTo(segment, offset);
+                }
+
+                var next = summary.IsEmpty
+                    ? RecordSummary.Of(segment.FrameAt(offset))
+                    : RecordSummary.Read(ref summary);
+                var payload = segment.Slice(offset, next.Length)[RecordFrame.HeaderSize..];
+                (position, offset) = (end - summary.Length, offset + next.Length);
+                if (IsKept(next.Key, next.Revision, next.IsTombstone))
+                {
+                    yield return new StoreRecord(next.Revision, payload, next.IsTombstone);
+                }
+            }
+        }
+    }
 
     /// <summary>
     /// etcd's HashKV at a revision (0: newest): over the records that the compaction kept and that are still the
@@ -256,12 +289,10 @@ public sealed class StoreView
         return (frames.WrittenMemory, IsEnd: true);
     }
 
-    private bool IsKept(StoreRecord record)
-    {
-        return Keys.Find(record.Key)?.At(CompactRevision) is { } newest
-            && newest.Revision == record.Revision
-            && (!record.IsTombstone || record.Revision.Main == CompactRevision);
-    }
+    private bool IsKept(ReadOnlySpan<byte> key, Revision revision, bool isTombstone) =>
+        revision.Main > CompactRevision
+        || (Keys.Find(key)?.At(CompactRevision)?.Revision == revision
+            && (!isTombstone || revision.Main == CompactRevision));
 
     private static (StoreRecord Record, int FrameLength) ReadAt(Segment segment, int offset)
     {

@@ -32,7 +32,7 @@ internal sealed class BucketPlan
         var plan = new BucketPlan(bucket, firstPage);
         var level = new List<(ReadOnlyMemory<byte> FirstKey, ulong Page)>();
         var parents = new BranchLevel();
-        foreach (var (leaf, id) in plan.Leaves(cancellation))
+        foreach (var (leaf, id) in plan.Leaves(bucket.Outline ?? bucket.Items, cancellation))
         {
             plan.Root = id;
             plan.End = id + (ulong)leaf.Pages;
@@ -58,7 +58,7 @@ internal sealed class BucketPlan
     {
         var buffer = new byte[BboltFormat.PageSize];
         var next = FirstPage;
-        foreach (var (leaf, id) in Leaves(cancellation))
+        foreach (var (leaf, id) in Leaves(_bucket.Items, cancellation))
         {
             var length = leaf.Pages * BboltFormat.PageSize;
             if (buffer.Length < length)
@@ -81,11 +81,12 @@ internal sealed class BucketPlan
     }
 
     // The same items give the same pages. The builder that is returned is used again for the next leaf.
-    private IEnumerable<(PageBuilder Leaf, ulong Id)> Leaves(CancellationToken cancellation)
+    private IEnumerable<(PageBuilder Leaf, ulong Id)> Leaves(
+        IEnumerable<BboltItem> items, CancellationToken cancellation)
     {
         var leaf = new PageBuilder(BboltFormat.LeafFlag);
         var id = FirstPage;
-        foreach (var item in _bucket.Items)
+        foreach (var item in items)
         {
             if (!leaf.Fits(item.Key.Length, item.Value.Length))
             {

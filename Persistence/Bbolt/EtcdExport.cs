@@ -27,7 +27,7 @@ internal static class EtcdExport
         var members = state.State.Members.Members.Values;
         return
         [
-            new(EtcdSchema.Key, Records(state)),
+            new(EtcdSchema.Key, Items(state.View.Records())) { Outline = Items(state.View.Outline()) },
             new(EtcdSchema.Meta, Meta(state, version)),
             new(EtcdSchema.Lease, InOrder(state.State.Leases.Select(LeaseItem))),
             new(EtcdSchema.Alarm, InOrder(state.State.Alarms.Select(AlarmItem))),
@@ -52,7 +52,7 @@ internal static class EtcdExport
         return minor < VersionedSince ? minor : VersionedSince;
     }
 
-    private static IEnumerable<BboltItem> Records(CapturedState state) => state.View.Records().Select(
+    private static IEnumerable<BboltItem> Items(IEnumerable<StoreRecord> records) => records.Select(
         static record => new BboltItem(EtcdSchema.RevisionKey(record.Revision, record.IsTombstone), record.Record));
 
     private static BboltBucket[] Quotas(ReplicatedState state)

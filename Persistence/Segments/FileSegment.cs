@@ -26,8 +26,8 @@ internal sealed class FileSegment : Segment
     private bool _isMistrusted;
     private bool _hasTriedSummary;
 
-    /// <summary>The manifest's entry, if the segment was opened from a file and may have a summary.</summary>
-    private SegmentInfo? _summarized;
+    /// <summary>The manifest's entry, if the segment may have a summary.</summary>
+    private volatile SegmentInfo? _summarized;
 
     /// <summary>A new, empty segment. The first flush creates its file.</summary>
     public FileSegment(long id, string path, int capacity, SegmentDisk disk)
@@ -136,6 +136,7 @@ internal sealed class FileSegment : Segment
             if (summaries.MayWrite())
             {
                 new SummaryFile(_disk.Files, Path, info).Write(this);
+                _summarized = info;
                 ReleasePages();
             }
         }
@@ -222,15 +223,13 @@ internal sealed class FileSegment : Segment
 
     internal override void Prefetch(int offset, int length) => _region.Prefetch(offset, length);
 
+    internal override ReadOnlySpan<byte> PeekSummary(scoped ref byte[] buffer) =>
+        _summarized is { } info ? new SummaryFile(_disk.Files, Path, info).Read(ref buffer) : [];
+
     internal override ReadOnlySpan<byte> ReadSummary(scoped ref byte[] buffer)
     {
-        if (_summarized is not { } info)
-        {
-            return [];
-        }
-
-        var summary = new SummaryFile(_disk.Files, Path, info).Read(ref buffer);
-        if (summary.IsEmpty && IsUnverified)
+        var summary = PeekSummary(ref buffer);
+        if (summary.IsEmpty && IsUnverified && _summarized is { } info)
         {
             FileSegmentStorage.ReportingCorruption(info, () => VerifyAndSummarize(info));
         }

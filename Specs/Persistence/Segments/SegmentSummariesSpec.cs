@@ -72,6 +72,7 @@ public sealed class SegmentSummariesSpec : IDisposable
             store.RestoreQuotasAndLeases(Quotas, (lease, key) => leased.Add($"{key} {lease}"));
 
             Assert.Equal(expected, Describe(store, leased));
+            Assert.Equal(store.View.Records(), store.View.Outline());
             written.CompactSlice(int.MaxValue);
             Assert.Equal(written.Size.LiveBytes, store.Size.LiveBytes);
             Assert.All(Summaries, static summary => Assert.True(File.Exists(Path.ChangeExtension(summary, null))));
@@ -103,6 +104,19 @@ public sealed class SegmentSummariesSpec : IDisposable
         Array.ForEach(Summaries, File.Delete);
         Assert.InRange(BytesOfRestart(), _manifest.TotalBytes, long.MaxValue);
         Assert.InRange(BytesOfRestart(), 0, _manifest.TotalBytes / 20);
+    }
+
+    [Fact]
+    public void Outline_reads_no_summarized_record_and_ends_with_its_view()
+    {
+        var store = Put(Start());
+        var view = store.Publish(1, 1).View;
+        var records = view.Records().ToList();
+        Checkpoint(Put(store));
+        Rot(100, "x"u8);
+
+        Assert.Equal(records, view.Outline());
+        Assert.Throws<SegmentCorruptedException>(() => view.Records().Count());
     }
 
     [Fact]

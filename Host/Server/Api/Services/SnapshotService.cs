@@ -59,7 +59,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
         {
             var state = await node.CaptureStateAsync();
 
-            // Reads the whole store without a pause, which threads that serve requests should not do.
+            // May read the whole store without a pause, which threads that serve requests should not do.
             return await Task.Factory.StartNew(
                 () => BboltWriter.Plan(EtcdExport.Buckets(state, _version), cancellation),
                 cancellation,
