@@ -79,7 +79,7 @@ internal sealed partial class MvccStore
         var continues = true;
         var hasPuts = false;
         var ahead = new ReadAhead();
-        foreach (var segment in _staged)
+        foreach (var segment in StagedWithProgress("standby: verified"))
         {
             for (var offset = Segment.HeaderSize; offset < segment.Length; offset += segment.UncheckedFrameAt(offset).Length)
             {
@@ -107,7 +107,7 @@ internal sealed partial class MvccStore
     {
         TakeSegments(_segments.AddRange(_staged));
         var ahead = new ReadAhead();
-        foreach (var segment in _staged)
+        foreach (var segment in StagedWithProgress("standby: indexed"))
         {
             for (var offset = Segment.HeaderSize; offset < segment.Length; offset += segment.UncheckedFrameAt(offset).Length)
             {
@@ -136,6 +136,15 @@ internal sealed partial class MvccStore
     private static (Generation Generation, LeaseId Lease) StateOf(RevisionNode? head)
         => head is not { IsTombstone: false } alive ? default
             : (alive.Generation, alive.Generation.HasLease ? KeyValue.Parse(alive.Record().Span).Lease : LeaseId.None);
+
+    private IEnumerable<Segment> StagedWithProgress(string verb)
+    {
+        for (var done = 0; done < _staged.Count; done++)
+        {
+            yield return _staged[done];
+            _settings.Progress?.Invoke(verb, done + 1, _staged.Count);
+        }
+    }
 
     private bool TryAppend(SourceRecord record)
     {

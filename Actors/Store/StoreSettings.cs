@@ -14,4 +14,7 @@ public sealed record StoreSettings
 
     /// <summary>The part of the heap limit that the replicated state may take.</summary>
     internal int MemoryQuotaPercent { get; init; } = 40;
+
+    /// <summary>Called for each segment of a long pass, with what was done, to how many, and of how many.</summary>
+    internal Action<string, int, int>? Progress { get; init; }
 }
