@@ -3,7 +3,7 @@ using ActorEtcd.Messages;
 namespace ActorEtcd.Store;
 
 // Recovery: reads the segments of a manifest in order and rebuilds the key index, skipping compacted records.
-// It learns of records only through a SegmentReader, so that it reads no page of a segment that has a summary.
+// It reads no page of a segment that has a summary.
 internal sealed partial class MvccStore
 {
     /// <summary>
@@ -53,14 +53,27 @@ internal sealed partial class MvccStore
         }
 
         byte[] buffer = [];
+        HashSet<Segment> unsummarized = [];
         foreach (var segment in _segments)
         {
-            var reader = new SegmentReader(segment, segment.ReadSummary(ref buffer), isVerified: false);
-            while (reader.TryRead(out var record))
+            var summary = segment.ReadSummary(ref buffer);
+            if (summary.IsEmpty)
             {
-                RestoreUse(record, record.Lease.IsNone ? null : attach);
+                unsummarized.Add(segment);
             }
 
+            while (!summary.IsEmpty)
+            {
+                var record = RecordSummary.Read(ref summary);
+                RestoreUse(record, record.Lease.IsNone ? null : attach);
+            }
+        }
+
+        // These hold many short records. One walk of the index costs far less than a search for each of them.
+        var restorer = new UseRestorer(unsummarized, Quotas, attach);
+        _index.Tree.Visit(KeyBounds.All, ref restorer);
+        foreach (var segment in unsummarized)
+        {
             segment.ReleasePages();
         }
     }
@@ -181,6 +194,38 @@ internal sealed partial class MvccStore
         else if (record.IsTombstone)
         {
             KeepTombstone(new Garbage(record.Main, key));
+        }
+    }
+
+    private readonly struct UseRestorer(HashSet<Segment> segments, QuotaTable quotas, Action<LeaseId, Bytes>? attach)
+        : IKeyVisitor
+    {
+        public bool Visit(Bytes key, RevisionNode head)
+        {
+            var account = quotas.Innermost(key.Span);
+            var needsRecord = !head.IsTombstone && (account is not null || head.Generation.HasLease);
+            if (needsRecord && segments.Contains(head.Place().Segment))
+            {
+                var kv = KeyValue.Parse(head.Record().Span);
+                account?.Add(QuotaUse.OfPut(key.Length, kv.Value.Length));
+                if (!kv.Lease.IsNone)
+                {
+                    attach?.Invoke(kv.Lease, key);
+                }
+            }
+
+            var older = head.IsTombstone ? head : head.Prev;
+            for (; account is not null && older is { } node; older = node.Prev)
+            {
+                var (segment, offset) = node.Place();
+                if (segments.Contains(segment))
+                {
+                    segment.CheckFrameLength(offset);
+                    account.Add(QuotaUse.OfHistory(segment.UncheckedFrameAt(offset).Length, node.IsTombstone));
+                }
+            }
+
+            return true;
         }
     }
 
