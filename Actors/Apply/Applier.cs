@@ -152,6 +152,8 @@ internal sealed class Applier : ILeaseSet
             return SkipOrStop(entry, malformed);
         }
 
+        var isOwn = _isOwnRequest(decoded.RequestId);
+        _store.OmitsDeletedValues = !isOwn;
         var (result, error) = Execute(decoded.Command, decoded.Requester, entry, out var reason);
         LastOp = decoded.Command is StandbyRequest or QuotaRequest ? null
             : (AppliedOps.Of(decoded.Command), error is EtcdError.None or EtcdError.Compacted && result is not V2Result { Error: not null });
@@ -160,7 +162,7 @@ internal sealed class Applier : ILeaseSet
             counters?.Count(result);
         }
 
-        if (_isOwnRequest(decoded.RequestId))
+        if (isOwn)
         {
             _outcomes.Add(new Outcome(decoded.RequestId, result, error) { Reason = reason });
         }
@@ -284,7 +286,7 @@ internal sealed class Applier : ILeaseSet
         for (; _attachedChanges < _store.Changes.Count; _attachedChanges++)
         {
             var change = _store.Changes[_attachedChanges];
-            change.Deleted?.ForEach(deleted => _leases.Detach(deleted.Lease, deleted.Key));
+            change.Deleted?.DrainLeased(_leases.Detach);
             if (!change.PreviousLease.IsNone)
             {
                 _leases.Detach(change.PreviousLease, change.Key);

@@ -16,7 +16,7 @@ internal sealed class ChunkedQueue<T>
     {
         if (_last is not { Count: > 0 and < ChunkLength })
         {
-            _last = new Queue<T>(ChunkLength);
+            _last = new Queue<T>(_chunks.Count == 0 ? 0 : ChunkLength);
             _chunks.Enqueue(_last);
         }
 

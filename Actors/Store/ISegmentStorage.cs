@@ -36,6 +36,15 @@ public interface ISegmentStorage
     /// </summary>
     StoreManifest Flush(StoreManifest manifest);
 
+    /// <summary>
+    /// Frees the memory of sealed segments by writing them before their checkpoint, if the disk has space. The apply
+    /// actor waits for it within a large delete, which could otherwise exhaust the memory.
+    /// </summary>
+    /// <exception cref="SegmentWriteException">The disk has failed.</exception>
+    internal void Spill(IEnumerable<Segment> segments)
+    {
+    }
+
     /// <summary>Marks a segment as unused by the store. A durable manifest may still refer to it.</summary>
     void Drop(Segment segment);
 

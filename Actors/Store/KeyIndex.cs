@@ -33,7 +33,7 @@ internal sealed class KeyIndex
     public long MemoryBytes => _bytes + (_largest.Changes * MemoryCost.CopiedChange);
 
     /// <summary>The tree as the writer sees it, until the next change.</summary>
-    public KeyTree Tree => new(_root, Segments);
+    public KeyTree Tree => new(_root, Segments, long.MaxValue);
 
     /// <summary>The newest change of the sought key, or null.</summary>
     public RevisionNode? Head => _isFound ? _leaf.HeadOf(_index, Segments) : null;
@@ -41,11 +41,11 @@ internal sealed class KeyIndex
     /// <summary>The index's own copy of the sought key; only when there is a <see cref="Head"/>.</summary>
     public byte[] Key => _leaf.Slots[_index].Key;
 
-    /// <summary>Returns an immutable snapshot for readers. Later changes copy the nodes.</summary>
-    public KeyTree Freeze()
+    /// <summary>Returns a snapshot for readers. All later changes must have a later main revision.</summary>
+    public KeyTree Freeze(long revision)
     {
         _epoch++;
-        return Tree;
+        return new KeyTree(_root, Segments, revision);
     }
 
     public void LookAhead(KeyLookahead keys) => keys.Run(_root);
@@ -69,22 +69,25 @@ internal sealed class KeyIndex
     }
 
     /// <summary>
-    /// Adds a newer change to the sought key, which must exist. If the key stays live, the node is updated in place. That is safe
-    /// because readers skip changes after their revision and no count changes.
+    /// Adds a newer change to the sought key, which must exist. The leaf of a live key is updated in place, or a delete
+    /// of every key would copy the whole index. That is safe because readers skip changes after their revision, and
+    /// take counts only from the nodes above, which are copied.
     /// </summary>
     public void Push(RevisionEntry change)
     {
         CheckFound();
         CountChanges(1);
-        if (change.IsTombstone || _leaf.Slots[_index].IsTombstone)
+        var wasDeleted = _leaf.Slots[_index].IsTombstone;
+        if (wasDeleted)
         {
             Own();
-            _leaf.Push(_index, change);
-            UpdatePath();
         }
-        else
+
+        _leaf.Push(_index, change);
+        if (wasDeleted != change.IsTombstone)
         {
-            _leaf.Push(_index, change);
+            OwnPath();
+            UpdatePath();
         }
     }
 
@@ -177,7 +180,7 @@ internal sealed class KeyIndex
 
     private void CheckFound() => Invariant.Check(_isFound, "changed a key that the index does not hold");
 
-    private void Own()
+    private void OwnPath()
     {
         for (var level = 0; level < _depth; level++)
         {
@@ -187,7 +190,11 @@ internal sealed class KeyIndex
                 Attach(level - 1, _path[level]);
             }
         }
+    }
 
+    private void Own()
+    {
+        OwnPath();
         if (_leaf.Epoch != _epoch)
         {
             _leaf = _leaf.Clone(_epoch);

@@ -3,12 +3,13 @@ namespace ActorEtcd.Store;
 /// <summary>The key index for readers, from any thread.</summary>
 /// <param name="root">A frozen root. Live keys in it may gain newer changes.</param>
 /// <param name="segments">The segments that hold the records.</param>
-internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
+/// <param name="revision">The main revision at which the root was frozen. Later tombstones are hidden.</param>
+internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long revision)
 {
     public SegmentTable Segments => segments;
 
     /// <summary>The number of live keys.</summary>
-    public int Live => root.Live;
+    public int Live { get; } = root.Live;
 
     /// <summary>
     /// The newest change of the key, or null when it has none since the last compaction. It may be after the
@@ -24,7 +25,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
 
         var leaf = (LeafNode)node;
         var index = leaf.LowerBound(key);
-        return leaf.Holds(index, key) ? leaf.HeadOf(index, segments) : null;
+        return leaf.Holds(index, key) ? HeadOf(leaf, index) : null;
     }
 
     /// <summary>The number of live keys below the given one.</summary>
@@ -44,9 +45,9 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
         }
 
         var leaf = (LeafNode)node;
-        foreach (ref readonly var slot in leaf.Slots[..leaf.LowerBound(key)])
+        for (var index = leaf.LowerBound(key) - 1; index >= 0; index--)
         {
-            rank += slot.IsTombstone ? 0 : 1;
+            rank += leaf.Slots[index].IsTombstone && HeadOf(leaf, index).IsTombstone ? 0 : 1;
         }
 
         return rank;
@@ -60,7 +61,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
             return Find(range.Start) is { IsTombstone: false } ? 1 : 0;
         }
 
-        var end = range.IsUnbounded ? root.Live : Rank(range.End);
+        var end = range.IsUnbounded ? Live : Rank(range.End);
         return Math.Max(0, end - Rank(range.Start));
     }
 
@@ -82,6 +83,13 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
         {
             visitor.Visit(range.SingleKey, head);
         }
+    }
+
+    // A frozen leaf gains nothing on top of a tombstone, so the change below a later one is a put.
+    private RevisionNode HeadOf(LeafNode leaf, int index)
+    {
+        var head = leaf.HeadOf(index, segments);
+        return head.IsTombstone && head.Main > revision ? head.Prev!.Value : head;
     }
 
     private bool VisitNode<TVisitor>(
@@ -124,7 +132,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments)
         var last = range.IsUnbounded ? leaf.Count : leaf.LowerBound(range.End);
         for (var index = first; index < last; index++)
         {
-            if (!visitor.Visit(leaf.Slots[index].Key, leaf.HeadOf(index, segments)))
+            if (!visitor.Visit(leaf.Slots[index].Key, HeadOf(leaf, index)))
             {
                 return false;
             }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
+using Records = System.Collections.Immutable.ImmutableArray<System.ReadOnlyMemory<byte>>.Builder;
 
 namespace ActorEtcd.Store;
 
@@ -10,6 +11,9 @@ internal sealed partial class MvccStore
 
     /// <summary>Beyond this many changes, a request reports deletes as <see cref="StoreChange.Deleted"/>.</summary>
     private const int SingleChangesMax = 1024;
+
+    // The bytes in the last segment of tombstones that share their log entry with other changes.
+    private int _bulkTombstoneBytes;
 
     private PutResult ApplyPut(PutRequest request, bool isWholeRequest)
     {
@@ -50,7 +54,9 @@ internal sealed partial class MvccStore
 
     private DeleteRangeResult ApplyDeleteRange(DeleteRangeRequest request)
     {
-        var prevKvs = request.PrevKv ? new List<ReadOnlyMemory<byte>>() : null;
+        var prevKvs = request.PrevKv && !OmitsDeletedValues
+            ? ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>(initialCapacity: 1)
+            : null;
         var deleted = 0L;
         if (request.RangeEnd.IsEmpty)
         {
@@ -60,19 +66,18 @@ internal sealed partial class MvccStore
         {
             var range = new KeyBounds(request.Key, request.RangeEnd);
             var count = _index.Tree.CountLive(range);
-            prevKvs?.EnsureCapacity(count);
+            prevKvs?.Capacity = count;
             var deleter = new Deleter(this, prevKvs, PrepareDelete(count));
             _index.Tree.Visit(range, ref deleter, skipsDeleted: true);
             deleted = count;
         }
 
-        return new DeleteRangeResult(VisibleRevision, deleted, prevKvs is null ? [] : [.. prevKvs]);
+        return new DeleteRangeResult(VisibleRevision, deleted, prevKvs?.DrainToImmutable() ?? []);
     }
 
-    // No member can refuse a committed delete, so it must take little more memory than its tombstones.
-    private List<(byte[], LeaseId)>? PrepareDelete(int keys) => _sub + keys > SingleChangesMax ? new(keys) : null;
+    private DeletedKeys? PrepareDelete(int keys) => _sub + keys > SingleChangesMax ? new(keys) : null;
 
-    private bool ApplyDelete(Bytes key, List<ReadOnlyMemory<byte>>? prevKvs, List<(byte[], LeaseId)>? many = null)
+    private bool ApplyDelete(Bytes key, Records? prevKvs, DeletedKeys? many = null)
     {
         _index.Seek(key.Span);
         if (_index.Head is not { IsTombstone: false } head)
@@ -93,18 +98,19 @@ internal sealed partial class MvccStore
         var segment = SegmentFor(RecordFrame.HeaderSize + size);
         var frame = segment.Reserve(RecordFrame.HeaderSize + size);
         KeyValueEncoding.Write(frame[RecordFrame.HeaderSize..], key.Span, 0, 0, 0, default, LeaseId.None);
+        _bulkTombstoneBytes += _sub > 0 ? frame.Length : 0;
         var ownKey = _index.Key;
         var (revision, record) = AppendFrame(segment, frame, ownKey, tombstone: true, default);
         if (many is null)
         {
             _changes.Add(new StoreChange(revision, ownKey, record, previousLease, LeaseId.None, IsTombstone: true));
         }
-        else if (many.Count == 0)
+        else if (many.Keys.Count == 0)
         {
             _changes.Add(new StoreChange { Revision = revision, IsTombstone = true, Deleted = many });
         }
 
-        many?.Add((ownKey, previousLease));
+        many?.Add(ownKey, previousLease);
         return true;
     }
 
@@ -115,7 +121,7 @@ internal sealed partial class MvccStore
         var main = _revision + 1;
         if (_sub == 0)
         {
-            _before = (_historyHash, WrittenSum, segment.MaxRevision);
+            _before = (_historyHash, WrittenSum, segment.MaxRevision, _segments.Length);
         }
 
         var crc = RecordFrame.Complete(frame, main, _sub, tombstone);
@@ -150,7 +156,6 @@ internal sealed partial class MvccStore
             return;
         }
 
-        _sizeOfOlder = null;
         for (; _sub > 0; _sub--)
         {
             var revision = new Revision(_revision + 1, _sub - 1);
@@ -158,20 +163,31 @@ internal sealed partial class MvccStore
             var isNewest = _index.Head is { } head && head.Revision == revision;
             Invariant.Check(isNewest, $"change {revision} is not the newest of its key");
             var (segment, offset) = _index.Head!.Value.Place();
-            segment.CountDead(segment.UncheckedFrameAt(offset).Length);
-            segment.TakeBack(offset, _before.MaxRevision);
+            if (segment == _segments[_before.Segments - 1])
+            {
+                segment.CountDead(segment.UncheckedFrameAt(offset).Length);
+                segment.TakeBack(offset, _before.MaxRevision);
+            }
+
             _index.Pop();
         }
 
-        (_historyHash, WrittenSum, _) = _before;
+        // The later segments hold only this request. They may be on disk, where they cannot be shortened.
+        foreach (var segment in _segments[_before.Segments..])
+        {
+            _storage.Drop(segment);
+        }
+
+        TakeSegments(_segments[.._before.Segments]);
+        (_historyHash, WrittenSum, _, _) = _before;
     }
 
     private Bytes RemoveLastChange()
     {
-        var (key, many) = (_changes[^1].Key, _changes[^1].Deleted);
+        var (key, many) = (_changes[^1].Key, _changes[^1].Deleted?.Keys);
         if (many is not null)
         {
-            key = many[^1].Key;
+            key = many[^1];
             many.RemoveAt(many.Count - 1);
         }
 
@@ -202,9 +218,24 @@ internal sealed partial class MvccStore
             active.Seal();
         }
 
+        SpillAfterBulkDelete();
         var next = _storage.Create(Math.Max(_settings.SegmentCapacity, Segment.HeaderSize + frameLength));
         TakeSegments(_segments.Add(next));
         return next;
+    }
+
+    // A segment stays in memory until a checkpoint, which the log's growth triggers. But a short entry can delete
+    // every key, and its tombstones would then be a second copy of them all.
+    private void SpillAfterBulkDelete()
+    {
+        if (_bulkTombstoneBytes > _settings.SegmentCapacity / 2)
+        {
+            // TakeBack may yet shorten the segment in which the request began.
+            var begun = _sub > 0 ? _segments[_before.Segments - 1] : null;
+            _storage.Spill(_segments.Where(segment => segment.IsSealed && segment != begun));
+        }
+
+        _bulkTombstoneBytes = 0;
     }
 
     private void TakeSegments(ImmutableArray<Segment> segments)
@@ -215,8 +246,7 @@ internal sealed partial class MvccStore
     }
 
     // A tombstone moves no key in the tree, so the visit can go on, whether its nodes are changed in place or copied.
-    private readonly struct Deleter(MvccStore store, List<ReadOnlyMemory<byte>>? prevKvs, List<(byte[], LeaseId)>? many)
-        : IKeyVisitor
+    private readonly struct Deleter(MvccStore store, Records? prevKvs, DeletedKeys? many) : IKeyVisitor
     {
         public bool Visit(Bytes key, RevisionNode head)
         {

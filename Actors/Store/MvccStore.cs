@@ -32,7 +32,7 @@ internal sealed partial class MvccStore
     private int _sub;
 
     // The state before the current request, for undoing it.
-    private (ulong HistoryHash, ulong WrittenSum, long MaxRevision) _before;
+    private (ulong HistoryHash, ulong WrittenSum, long MaxRevision, int Segments) _before;
     private StoreView _view;
 
     /// <summary>An empty store.</summary>
@@ -80,6 +80,9 @@ internal sealed partial class MvccStore
 
     /// <summary>How many changes of single keys the <see cref="Changes"/> stand for.</summary>
     public long ChangedKeys { get; private set; }
+
+    /// <summary>Set for a request whose result no client awaits, so that its deletes collect no records.</summary>
+    public bool OmitsDeletedValues { get; set; }
 
     /// <summary>Prefetches the index for keys that are about to be put.</summary>
     public void LookAhead(KeyLookahead keys) => _index.LookAhead(keys);
@@ -190,7 +193,7 @@ internal sealed partial class MvccStore
     private long VisibleRevision => _sub == 0 ? _revision : _revision + 1;
 
     private StoreView NewView(long appliedIndex, long term) => new(
-        _index.Freeze(), _revision, _compactRevision, _historyHash, appliedIndex, term, Size)
+        _index.Freeze(_revision), _revision, _compactRevision, _historyHash, appliedIndex, term, Size)
     {
         IndexBytes = IndexBytes,
         IsCompacting = IsCompacting,

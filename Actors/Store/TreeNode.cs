@@ -16,7 +16,7 @@ internal abstract class TreeNode(long epoch)
     /// <summary>Bytes that all keys of the node begin with and that digests leave out.</summary>
     public int Skip;
 
-    /// <summary>Keys below whose newest change is not a tombstone.</summary>
+    /// <summary>Keys below whose newest change is not a tombstone. Of a leaf, only the writer may read it.</summary>
     public int Live;
 
     public abstract TreeNode Clone(long epoch);

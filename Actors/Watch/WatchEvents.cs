@@ -20,8 +20,8 @@ internal static class WatchEvents
         var (count, bytes) = (0, 0L);
         foreach (var change in changes)
         {
-            count += change.Deleted?.Count ?? 1;
-            bytes += change.Deleted?.Sum(static deleted => (long)WatchHistory.EventBytes + deleted.Key.Length) ?? 0;
+            count += change.Deleted?.Keys.Count ?? 1;
+            bytes += change.Deleted?.Keys.Sum(static key => (long)WatchHistory.EventBytes + key.Length) ?? 0;
         }
 
         if (bytes > 0 && bytes > spareBytes())
@@ -38,7 +38,7 @@ internal static class WatchEvents
                 continue;
             }
 
-            foreach (var (key, _) in change.Deleted)
+            foreach (var key in change.Deleted.Keys)
             {
                 events.Add(Of(change with { Key = key }));
             }

@@ -153,6 +153,30 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
     }
 
+    public void Spill(IEnumerable<Segment> segments)
+    {
+        // The portable path maps a file only once its manifest is durable, so writing it would free nothing.
+        if (Files.IsPortable)
+        {
+            return;
+        }
+
+        try
+        {
+            lock (_flushing)
+            {
+                foreach (var segment in segments)
+                {
+                    FlushOne(SegmentInfos.Of(segment, 0));
+                }
+            }
+        }
+        catch (SegmentWriteException full) when (full.IsNoSpace)
+        {
+            // The segments stay in memory: a delete must succeed on a full disk.
+        }
+    }
+
     public void Drop(Segment segment) => _dropped[segment.Id] = true;
 
     public void Discard(Segment segment)
@@ -381,7 +405,10 @@ internal sealed class FileSegmentStorage : ISegmentStorage
                 segment.MapFile();
             }
         });
-        return info with { Crc = segment.FlushedCrc };
+
+        // A spill can overtake a checkpoint that names only the beginning of the segment.
+        var isOvertaken = info.Length < segment.FlushedLength;
+        return info with { Crc = isOvertaken ? Crc32C.Compute(segment.GetSpan()[..info.Length]) : segment.FlushedCrc };
     }
 
     private string PathOf(long id) => Path.Combine(_directory, NameOf(id));

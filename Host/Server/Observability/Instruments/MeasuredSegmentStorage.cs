@@ -25,6 +25,8 @@ internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetric
 
     public bool TryFindSame(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own) => inner.TryFindSame(info, out own);
 
+    void ISegmentStorage.Spill(IEnumerable<Segment> segments) => inner.Spill(segments);
+
     public void Drop(Segment segment) => inner.Drop(segment);
 
     public void Discard(Segment segment) => inner.Discard(segment);
