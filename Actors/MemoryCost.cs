@@ -19,9 +19,6 @@ internal static class MemoryCost
     /// </summary>
     public const int CopiedChange = 24;
 
-    /// <summary>A key while its delete is applied: the tombstone, the result and the copied index.</summary>
-    public const int Deletion = 160;
-
     /// <summary>A lease, with its timer on the leader.</summary>
     public const int Lease = 384;
 

@@ -26,12 +26,14 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
     /// <summary>Whether this member compacts near its quota.</summary>
     public bool MayCompact { get; init; }
 
-    /// <summary>The latest extended quota of an earlier launch; 0 if there was none.</summary>
+    /// <summary>The latest <see cref="ExtendedBytes"/> of an earlier launch; 0 if there was none.</summary>
     public long EarlierBytes { get; init; }
 
-    /// <summary>What one large delete or its events may take. Clients' buffers have a quarter of the heap.</summary>
-    public long SpareBytes
-        => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, (HeapBytes / 4 * 3) - UsedBytes);
+    /// <summary>The enforced quota as it is saved: without the copies, which release 0.5.0 does not count.</summary>
+    public long ExtendedBytes => EnforcedBytes - CopyBytes;
+
+    /// <summary>What the events of one large delete may take.</summary>
+    public long SpareBytes => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, CeilingBytes - UsedBytes);
 
     /// <summary>Whether a checkpoint that fills the quota can be loaded while the present store serves reads.</summary>
     public bool HasSpaceForSecondIndex => UsedBytes <= configuredBytes / 2;
@@ -52,6 +54,15 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
         && views.Current is { Standby: not { IsActive: true } } view
         && view.CompactRevision < Volatile.Read(ref _startRevision)
         && UsedBytes > configuredBytes;
+
+    /// <summary>
+    /// The third of the cost of v2 keys, users and roles that allows for copies. The heap does not hold it, so it must
+    /// not stop a store that fits there.
+    /// </summary>
+    private long CopyBytes => ((MemoryCost.V2Factor * replicated.V2.State.Sum.Bytes) + replicated.Auth.MemoryBytes) / 3;
+
+    /// <summary>The use at which the state takes three quarters of the heap. Clients' buffers have the rest.</summary>
+    private long CeilingBytes => HeapBytes == 0 ? 0 : (HeapBytes / 4 * 3) + CopyBytes;
 
     private bool IsSettled => Volatile.Read(ref _settledBytes) > 0;
 
@@ -79,14 +90,7 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
 
     private static long WithGrowth(long bytes) => bytes + (bytes / 4);
 
-    // Near five eighths of the heap, a delete of every key ceases to fit. Refusing puts would not protect a larger
-    // store, so it may grow too, but so little that the critical alert fires at once. The last quarter is for clients.
-    private long Extend(long limit, long used)
-    {
-        var ample = Math.Min(WithGrowth(used), HeapBytes / 8 * 5);
-        var scant = Math.Min(used + (used / 20), HeapBytes / 4 * 3);
-        return Math.Max(limit, Math.Max(ample, scant));
-    }
+    private long Extend(long limit, long used) => Math.Max(limit, Math.Min(WithGrowth(used), CeilingBytes));
 
     private long Settle()
     {
@@ -99,8 +103,8 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
         var isFinal = Volatile.Read(ref _startRevision) != NotCaughtUp
             && !NeedsCompaction
             && !views.Current.IsCompacting;
-        var used = UsedBytes;
-        var bytesMax = used < EarlierBytes ? Math.Max(configuredBytes, EarlierBytes) : long.MaxValue;
+        var (used, saved) = (UsedBytes, EarlierBytes + CopyBytes);
+        var bytesMax = used < saved ? Math.Max(configuredBytes, saved) : long.MaxValue;
         var bytes = Math.Min(Extend(configuredBytes, used), bytesMax);
         var earlier = isFinal ? Interlocked.CompareExchange(ref _settledBytes, bytes, 0) : 0;
         return earlier > 0 ? earlier : bytes;

@@ -23,9 +23,9 @@ internal sealed partial class MemberLaunch
 
         try
         {
-            if (quota.EnforcedBytes > quota.ConfiguredBytes && quota.EnforcedBytes != quota.EarlierBytes)
+            if (quota.EnforcedBytes > quota.ConfiguredBytes && quota.ExtendedBytes != quota.EarlierBytes)
             {
-                DurableFiles.Replace(MemoryQuotaFile, Encoding.ASCII.GetBytes($"{quota.EnforcedBytes}\n"));
+                DurableFiles.Replace(MemoryQuotaFile, Encoding.ASCII.GetBytes($"{quota.ExtendedBytes}\n"));
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

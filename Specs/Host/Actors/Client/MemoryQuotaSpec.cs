@@ -181,8 +181,8 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     [InlineData(100, Quota)]
     [InlineData(240, 240 * KeyBytes * 5 / 4)]
     [InlineData(400, 400 * KeyBytes * 5 / 4)]
-    [InlineData(560, Heap * 5 / 8)]
-    [InlineData(660, 660 * KeyBytes * 21 / 20)]
+    [InlineData(560, 560 * KeyBytes * 5 / 4)]
+    [InlineData(660, Heap * 3 / 4)]
     [InlineData(720, Heap * 3 / 4)]
     public async Task Store_at_the_start_may_grow_by_a_quarter_within_the_heap_and_not_again_under_the_alarm(
         int keys, int limit)
@@ -219,29 +219,24 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     }
 
     [Fact]
-    public async Task Delete_that_would_exhaust_the_heap_is_refused_and_a_smaller_one_passes()
+    public async Task Store_above_the_quota_admits_a_delete_of_every_key()
     {
-        var node = await InheritAsync(400, static number => $"{number:d4}");
-        var all = new DeleteRangeRequest(All.Key, All.RangeEnd);
-        Assert.Equal(EtcdError.RequestTooLarge, await FillAsync(_ => node.DeleteRangeAsync(all).AsTask()));
-        Assert.Equal(EtcdError.RequestTooLarge, await FillAsync(_ => node.TxnAsync(new([], [], [all])).AsTask()));
-
-        await node.DeleteRangeAsync(new DeleteRangeRequest("0000", "0120"));
-        Assert.Equal(280, node.View.KeyCount);
+        var node = await InheritAsync(720, static number => $"{number:d4}");
+        await node.DeleteRangeAsync(new DeleteRangeRequest(All.Key, All.RangeEnd));
+        Assert.Equal(0, node.View.KeyCount);
     }
 
     [Fact]
-    public async Task Deletes_that_fit_the_heap_only_alone_are_not_admitted_together()
+    public async Task V2_store_that_takes_two_thirds_of_the_heap_stops_no_put()
     {
-        var node = await InheritAsync(500, static number => $"{number:d4}");
+        Settings = Settings with { MemoryQuotaBytes = 100 * Quota };
+        var node = await StartAsync();
+        await node.V2Async(new V2Request(V2Request.Put, "/1/k") { Value = new string('v', Heap / 3) });
+        Settings = Settings with { MemoryQuotaBytes = Quota, HeapBytes = Heap };
+        node = await RestartAsync();
 
-        await Assert.ThrowsAsync<EtcdException>(
-            () => Task.WhenAll(DeleteAsync("0000", "0200"), DeleteAsync("0200", "0400")));
-
-        Assert.Equal(300, node.View.KeyCount);
-        await DeleteAsync("0200", "0320");
-
-        async Task DeleteAsync(string from, string to) => await node.DeleteRangeAsync(new DeleteRangeRequest(from, to));
+        await node.PutAsync(PutOf("k", ""));
+        Assert.Equal(Heap * 3 / 4, node.MemoryQuota.ExtendedBytes);
     }
 
     [Theory]
