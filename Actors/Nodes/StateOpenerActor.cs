@@ -19,9 +19,6 @@ internal sealed record StateOpened(Applier Applier, CheckpointManifest Manifest)
 /// <summary>Opens stores from checkpoints, which reads many files and so belongs on the disk dispatcher.</summary>
 internal sealed class StateOpenerActor(EtcdSettings settings) : UntypedActor
 {
-    /// <summary>One GiB, with segments of the default size.</summary>
-    private const int ProgressSegments = 64;
-
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     public static Props Props(EtcdSettings settings)
@@ -47,22 +44,13 @@ internal sealed class StateOpenerActor(EtcdSettings settings) : UntypedActor
         }
     }
 
-    // The store keeps this, so the apply actor calls it too.
-    private void LogProgress(string verb, int done, int total)
-    {
-        if (done % ProgressSegments == 0)
-        {
-            _log.Info("{0} {1} of {2} segments", verb, done, total);
-        }
-    }
-
     private object Open(OpenState open)
     {
         var manifest = open.Manifest;
         try
         {
             var state = StateSegments.Read(manifest, settings.Segments);
-            var store = settings.Store with { Progress = LogProgress };
+            var store = settings.Store with { Progress = line => _log.Info(line) };
             var applier = new Applier(
                 leases => MvccStore.Recover(settings.Segments, leases, store, manifest.Store, manifest.Index, manifest.Term),
                 state,

@@ -142,7 +142,7 @@ internal sealed partial class MvccStore
         for (var done = 0; done < _staged.Count; done++)
         {
             yield return _staged[done];
-            _settings.Progress?.Invoke(verb, done + 1, _staged.Count);
+            _settings.ReportProgress(verb, done + 1, _staged.Count);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed partial class MvccStore
             var isStaged = position >= manifest.Segments.Length - manifest.StagedSegments;
             var capacity = isLast && !info.IsSealed ? settings.SegmentCapacity : info.Length;
             store.Load(info, capacity, isStaged, loading);
-            settings.Progress?.Invoke("loaded", position + 1, manifest.Segments.Length);
+            settings.ReportProgress("loaded", position + 1, manifest.Segments.Length);
         }
 
         // A scan touches every page. Release them; readers fault in what they need.

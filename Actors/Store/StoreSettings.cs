@@ -15,6 +15,17 @@ public sealed record StoreSettings
     /// <summary>The part of the heap limit that the replicated state may take.</summary>
     internal int MemoryQuotaPercent { get; init; } = 40;
 
-    /// <summary>Called for each segment of a long pass, with what was done, to how many, and of how many.</summary>
-    internal Action<string, int, int>? Progress { get; init; }
+    /// <summary>Receives the progress of a pass over all segments, on the thread that makes it.</summary>
+    internal Action<string>? Progress { get; init; }
+
+    /// <summary>The capacity of the segments between two such reports.</summary>
+    internal int ProgressBytes { get; init; } = 1 << 30;
+
+    internal void ReportProgress(string verb, int done, int total)
+    {
+        if (done % Math.Max(1, ProgressBytes / SegmentCapacity) == 0)
+        {
+            Progress?.Invoke($"{verb} {done} of {total} segments");
+        }
+    }
 }

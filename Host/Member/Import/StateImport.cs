@@ -61,7 +61,8 @@ internal sealed class StateImport(ISegmentStorage storage, Action<string> progre
     }
 
     public Applier Open(StoreManifest store, ReplicatedState state, RaftConfiguration configuration) => new(
-        leases => MvccStore.Recover(storage, leases, Settings, store, appliedIndex: 0, appliedTerm: 0),
+        leases => MvccStore.Recover(
+            storage, leases, Settings with { Progress = progress }, store, appliedIndex: 0, appliedTerm: 0),
         state,
         configuration,
         isOwnRequest: static _ => false);
