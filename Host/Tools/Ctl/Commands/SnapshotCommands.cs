@@ -172,6 +172,7 @@ internal static class SnapshotCommands
         using var progress = CtlProgress.Begin(context.Console, "snapshot", isBytes: true);
         string version = "";
         long saved = 0;
+        var syncing = Task.CompletedTask;
         try
         {
             await call.WriteAsync(new SnapshotRequest()).ConfigureAwait(false);
@@ -183,7 +184,10 @@ internal static class SnapshotCommands
                 saved += piece.Blob.Length;
                 if (before / FsyncBytes != saved / FsyncBytes)
                 {
-                    DurableFiles.Fsync(file);
+                    // In the background, or the member would be idle while the disk works.
+                    await syncing.ConfigureAwait(false);
+                    var handle = file.SafeFileHandle;
+                    syncing = Task.Run(() => DurableFiles.Fsync(handle));
                 }
 
                 version = piece.Version.Length > 0 ? piece.Version : version;
@@ -198,6 +202,11 @@ internal static class SnapshotCommands
         catch (GrpcCallException failure)
         {
             throw new ClientRpcException(failure.Code, failure.Detail);
+        }
+        finally
+        {
+            // The kernel reports a lost write only once, so the last fsync would not.
+            await syncing.ConfigureAwait(false);
         }
 
         return version;
