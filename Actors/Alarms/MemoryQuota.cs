@@ -8,7 +8,7 @@ namespace ActorEtcd.Alarms;
 /// state that a member finds when it has caught up may grow by a quarter. Any thread reads it.
 /// <para>
 /// Invariants: the quota is never below the configured one, is never extended beyond three quarters of the heap,
-/// and does not change once it is settled. A restart extends nothing under a NOSPACE alarm, and does not add to an
+/// and never exceeds its settled value. A restart extends nothing under a NOSPACE alarm, and does not add to an
 /// extension that the store still fits.
 /// </para>
 /// </summary>
@@ -42,7 +42,9 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
 
     public long UsedBytes => SpaceUse.MemoryBytes(views.Current, replicated);
 
-    public long EnforcedBytes => Volatile.Read(ref _settledBytes) is > 0 and var settled ? settled : Settle();
+    public long EnforcedBytes => Volatile.Read(ref _settledBytes) is > 0 and var settled
+        ? Math.Max(configuredBytes, Math.Min(settled, CeilingBytes))
+        : Settle();
 
     /// <summary>Whether the quota was extended, and the store is still large enough to need that.</summary>
     public bool NeedsOperator
@@ -62,12 +64,12 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
     private long CopyBytes => ((MemoryCost.V2Factor * replicated.V2.State.Sum.Bytes) + replicated.Auth.MemoryBytes) / 3;
 
     /// <summary>The use at which the state takes three quarters of the heap. Clients' buffers have the rest.</summary>
-    private long CeilingBytes => HeapBytes == 0 ? 0 : (HeapBytes / 4 * 3) + CopyBytes;
+    private long CeilingBytes => HeapBytes == 0 ? 0 : (HeapBytes / 4 * 3) + CopyBytes - views.Current.UncountedBytes;
 
     private bool IsSettled => Volatile.Read(ref _settledBytes) > 0;
 
-    /// <summary>Whether <see cref="EnforcedBytes"/> is final from now on.</summary>
-    public bool TrySettle() => EnforcedBytes == Volatile.Read(ref _settledBytes);
+    /// <summary>Whether the extension is final from now on.</summary>
+    public bool TrySettle() => IsSettled || Settle() == Volatile.Read(ref _settledBytes);
 
     /// <summary>This member has applied everything that was committed before its start.</summary>
     public void CaughtUp()

@@ -31,9 +31,9 @@ internal sealed partial class MvccStore
     /// <summary>The number of superseded changes removed since the store was opened.</summary>
     public long CompactedChanges { get; private set; }
 
-    // Kept tombstones count half. Otherwise a full store whose keys were all deleted at once could never take the write
-    // that the next compaction needs.
-    private long IndexBytes => _index.MemoryBytes - (_keptTombstoneBytes / 2);
+    // Kept tombstones count two fifths. Otherwise the largest store, with all its keys deleted at once, would stay
+    // under its alarm, and could never take the write that the next compaction needs.
+    private long UncountedBytes => _keptTombstoneBytes * 3 / 5;
 
     /// <summary>
     /// Removes roughly the given number of compacted changes, and returns whether more remain. Published views are unaffected.

@@ -195,7 +195,8 @@ internal sealed partial class MvccStore
     private StoreView NewView(long appliedIndex, long term) => new(
         _index.Freeze(_revision), _revision, _compactRevision, _historyHash, appliedIndex, term, Size)
     {
-        IndexBytes = IndexBytes,
+        IndexBytes = _index.MemoryBytes - UncountedBytes,
+        UncountedBytes = UncountedBytes,
         IsCompacting = IsCompacting,
         Standby = Standby,
         Quotas = Quotas,

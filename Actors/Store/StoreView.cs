@@ -57,6 +57,9 @@ public sealed class StoreView
     /// <inheritdoc cref="KeyIndex.MemoryBytes"/>
     internal long IndexBytes { get; init; }
 
+    /// <summary>What the keys that were deleted at the compact revision take beyond that.</summary>
+    internal long UncountedBytes { get; init; }
+
     /// <summary>Whether the sizes still include compacted history.</summary>
     internal bool IsCompacting { get; init; }
 

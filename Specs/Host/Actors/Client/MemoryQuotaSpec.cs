@@ -219,11 +219,17 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     }
 
     [Fact]
-    public async Task Store_above_the_quota_admits_a_delete_of_every_key()
+    public async Task Store_above_the_quota_admits_a_delete_of_every_key_and_then_only_puts_that_fit()
     {
-        var node = await InheritAsync(720, static number => $"{number:d4}");
+        var node = await InheritAsync(720, static number => $"{number:d4}", quota: Heap * 2 / 5);
+        Assert.True(node.MemoryQuota.TrySettle());
         await node.DeleteRangeAsync(new DeleteRangeRequest(All.Key, All.RangeEnd));
-        Assert.Equal(0, node.View.KeyCount);
+        await UntilAsync(() => !node.Alarms.IsEmpty);
+        await node.CompactAsync(new CompactionRequest(node.View.Revision, Physical: true));
+        await UntilAsync(() => node.Alarms.IsEmpty);
+
+        await node.PutAsync(PutOf("k", ""));
+        Assert.Equal(Settings.MemoryQuotaBytes, node.MemoryQuota.EnforcedBytes);
     }
 
     [Fact]
@@ -326,12 +332,12 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     }
 
     /// <summary>Starts a node on a store that was written with far more memory.</summary>
-    private async Task<EtcdNode> InheritAsync(int puts, Func<int, string> keyOf)
+    private async Task<EtcdNode> InheritAsync(int puts, Func<int, string> keyOf, int quota = Quota)
     {
         Settings = Settings with { MemoryQuotaBytes = 100 * Quota };
         var node = await StartAsync();
         await Task.WhenAll(Enumerable.Range(0, puts).Select(put => node.PutAsync(PutOf(keyOf(put), "")).AsTask()));
-        Settings = Settings with { MemoryQuotaBytes = Quota, HeapBytes = Heap };
+        Settings = Settings with { MemoryQuotaBytes = quota, HeapBytes = Heap };
         return await RestartAsync();
     }
 
