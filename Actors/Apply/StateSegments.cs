@@ -11,8 +11,11 @@ namespace ActorEtcd.Apply;
 /// </summary>
 internal static class StateSegments
 {
-    /// <summary>The target record size. A single v2 node may be larger.</summary>
-    private const int PartBytesMax = 256 * 1024;
+    /// <summary>
+    /// The target record size; a single v2 node may be larger. It keeps the parts off the large object heap, which a
+    /// nearly full heap can fail to extend.
+    /// </summary>
+    private const int PartBytesMax = 32 * 1024;
 
     /// <summary>Returns the manifest with the state inline, or with references to durable state segments.</summary>
     /// <exception cref="SegmentWriteException">The disk is full; partial segments have been removed.</exception>

@@ -52,7 +52,8 @@ internal sealed class StateOpenerActor(EtcdSettings settings) : UntypedActor
             var state = StateSegments.Read(manifest, settings.Segments);
             var store = settings.Store with { Progress = line => _log.Info(line) };
             var applier = new Applier(
-                leases => MvccStore.Recover(settings.Segments, leases, store, manifest.Store, manifest.Index, manifest.Term),
+                leases => MvccStore.Recover(
+                    settings.Segments, leases, store, manifest.Store, manifest.Index, manifest.Term),
                 state,
                 manifest.Configuration,
                 settings.RequestIds.MayBeOwn,
