@@ -41,7 +41,6 @@ part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
 part_buckets() { with_program && "$root/Specs/Repo/Runbooks/buckets.sh" "$ACTOR_ETCD_BINARY"; }
 part_tenants() { with_program && "$root/Specs/Benchmarks/tenants.py" --ours "$ACTOR_ETCD_BINARY"; }
 part_isolation() { with_program && "$root/Specs/Benchmarks/isolation.py" --ours "$ACTOR_ETCD_BINARY"; }
-part_large() { with_program && "$root/Specs/Benchmarks/large.py" --ours "$ACTOR_ETCD_BINARY"; }
 part_format() { RunAnalyzers=true dotnet format "$root/ActorEtcd.sln" --verify-no-changes; }
 part_site() { "$root/docs/site/build.py"; }
 part_applications() { with_program && "$root/Specs/Applications/run.py" --ours "$ACTOR_ETCD_BINARY"; }
@@ -57,6 +56,12 @@ part_trimmed() {
       -o "$root/.cache/$mode" || return
     ACTOR_ETCD_SPECS_LONG=0 "$root/.cache/$mode/ActorEtcd.Specs.Trimmed" || return
   done
+}
+
+part_large() {
+  with_program &&
+    "$root/Specs/Benchmarks/large.py" --ours "$ACTOR_ETCD_BINARY" &&
+    "$root/Specs/Benchmarks/inherited.py" --ours "$ACTOR_ETCD_BINARY"
 }
 
 part_installer() {
