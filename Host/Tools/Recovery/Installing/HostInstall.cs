@@ -2,6 +2,7 @@ using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Host.Tools.Platform;
 using ActorEtcd.Host.Tools.Recovery.Sources;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
@@ -21,6 +22,9 @@ internal sealed class HostInstall(
 
     /// <summary>For a member's small files, its first writes and the smallest disk reserve.</summary>
     private const long SpareBytes = 8 << 20;
+
+    /// <summary>For the new and the previous settings, whose small files take a block each.</summary>
+    private const int SettingsBytes = 256 << 10;
 
     private readonly SettingsText _settings = SettingsText.Decode(bundle.Settings[SettingsText.FileName]);
     private readonly SettingsText _former = SettingsText.Read(Path.Combine(settingsDirectory, SettingsText.FileName));
@@ -80,6 +84,8 @@ internal sealed class HostInstall(
         if (OnlyChecks)
         {
             CheckSpace(swap);
+            Array.ForEach(swap.Volumes, static volume => CheckWritable(volume));
+            account.AsCaller(() => CheckWritable(settingsDirectory, SettingsBytes));
             return $"{bundle.Name} can be installed";
         }
 
@@ -94,6 +100,31 @@ internal sealed class HostInstall(
             + $"any previous data is in {Path.Combine(paths.Data, kept)}";
     }
 
+    // Only a write shows all of a wrong owner, a read-only mount and a full disk.
+    private static void CheckWritable(string directory, int bytes = 0)
+    {
+        var existing = Path.GetFullPath(directory);
+        while (!Path.Exists(existing) && Path.GetDirectoryName(existing) is { } parent)
+        {
+            existing = parent;
+        }
+
+        var path = Path.Combine(existing, $"check-{Guid.NewGuid():N}{DurableFiles.TemporaryExtension}");
+        try
+        {
+            using var probe = File.OpenHandle(
+                path, FileMode.CreateNew, FileAccess.Write, options: FileOptions.DeleteOnClose);
+            RandomAccess.Write(probe, new byte[bytes], fileOffset: 0);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new EtcdDataException(
+                $"cannot write to {directory}: {FileFailure.ReasonOf(failure, path)}; nothing was replaced. Create it "
+                    + "if it is missing, and check its volume. The member's account must own the data and the WAL",
+                failure);
+        }
+    }
+
     private static DirectoryLock Lock(ImportPaths paths)
     {
         try
@@ -102,6 +133,8 @@ internal sealed class HostInstall(
         }
         catch (DirectoryLockedException running)
         {
+            // A read-only volume refuses the lock too.
+            CheckWritable(paths.Data);
             throw new EtcdDataException(
                 $"a member is running on {paths.Data}; nothing was changed. If it belongs to the old cluster, "
                     + "run 'systemctl stop actor-etcd' on every old member, and repeat this command",

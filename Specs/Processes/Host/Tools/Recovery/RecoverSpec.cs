@@ -411,6 +411,21 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [InlineData("host/etc")]
+    [InlineData("host/mnt")]
+    public async Task Check_refuses_a_directory_that_cannot_be_written(string blocked)
+    {
+        await File.AppendAllLinesAsync(At("cluster/m1/etcd.conf"), [$"ETCD_WAL_DIR={At("host/mnt/wal")}"]);
+        var bundle = await BundleAsync();
+        string[] check = ["check", "--user=", "--config-dir", At("host/etc"), "--data-dir", At("host/data")];
+        (await RunAsync(bundle, check)).Succeeded();
+
+        // Unlike a missing permission, a file in its place stops root too.
+        await File.WriteAllTextAsync(At(blocked), "");
+        (await RunAsync(bundle, check)).Failed($"cannot write to {At(blocked)}");
+    }
+
+    [Theory]
     [InlineData("host/data")]
     [InlineData("host/segments")]
     public async Task Check_refuses_a_volume_that_has_no_space_for_the_segments(string volume)
