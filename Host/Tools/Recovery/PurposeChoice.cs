@@ -24,13 +24,12 @@ internal static class PurposeChoice
     private static readonly string[] DefaultAddresses = ["localhost:2380", "0.0.0.0:2380"];
 
     public static Purpose Of(UtlArguments arguments, MemberTable[] old, MemberTable next)
-    {
-        var takesAddress = old.SelectMany(AddressesOf)
-            .Intersect(AddressesOf(next), StringComparer.OrdinalIgnoreCase).Any();
-        return arguments.Flags.Switch("copy") ? Purpose.Copy
-            : arguments.Flags.Switch("replacement") || takesAddress ? Purpose.Replacement
+        => arguments.Flags.Switch("copy") ? Purpose.Copy
+            : arguments.Flags.Switch("replacement") || TakesAddress(old, next) ? Purpose.Replacement
             : Purpose.Undeclared;
-    }
+
+    public static bool TakesAddress(MemberTable[] old, MemberTable next)
+        => old.SelectMany(AddressesOf).Intersect(AddressesOf(next), StringComparer.OrdinalIgnoreCase).Any();
 
     public static async Task<Purpose> AskAsync(CtlConsole console)
     {

@@ -124,6 +124,11 @@ internal sealed class RecoveryRun(UtlArguments arguments, CtlConsole console, Re
             progress.Say("The new cluster replaces the old one. For a rehearsal or for staging, give --copy, "
                 + "and never the original's own folder.");
         }
+        else if (output is FolderOutput && PurposeChoice.TakesAddress(old, output.Members))
+        {
+            progress.Warn("the copy has an address of the original, so the printed commands would go to that host. "
+                + "Unless the copy has a network of its own, give a --member for each of its own hosts");
+        }
 
         if (!arguments.Flags.Switch("yes"))
         {

@@ -125,7 +125,7 @@ internal sealed class HostInstall(
         }
     }
 
-    private static DirectoryLock Lock(ImportPaths paths)
+    private DirectoryLock Lock(ImportPaths paths)
     {
         try
         {
@@ -135,10 +135,12 @@ internal sealed class HostInstall(
         {
             // A read-only volume refuses the lock too.
             CheckWritable(paths.Data);
-            throw new EtcdDataException(
-                $"a member is running on {paths.Data}; nothing was changed. If it belongs to the old cluster, "
-                    + "run 'systemctl stop actor-etcd' on every old member, and repeat this command",
-                running);
+            var advice = bundle.Cluster.IsCopy
+                ? "This file is that of a copy. If that member belongs to the original, leave it running, "
+                    + "and recover again with a --member for each of the copy's own hosts"
+                : "If it belongs to the old cluster, "
+                    + "run 'systemctl stop actor-etcd' on every old member, and repeat this command";
+            throw new EtcdDataException($"a member is running on {paths.Data}; nothing was changed. {advice}", running);
         }
     }
 

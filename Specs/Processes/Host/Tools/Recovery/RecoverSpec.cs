@@ -480,6 +480,22 @@ public sealed class RecoverSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Copy_at_the_address_of_its_original_gets_a_warning_and_no_advice_to_stop_that()
+    {
+        (await InstallAsync(await BundleAsync())).Succeeded();
+        var bundle = await BundleAsync("--copy");
+        using (DirectoryLock.Acquire(At("host/data/member")))
+        {
+            (await InstallAsync(bundle)).Failed("leave it running");
+        }
+
+        string[] copy = ["--from", At("host/data"), "--out", At("cluster"), "--copy"];
+        (await RunAsync(copy)).Failed("an address of the original");
+        var elsewhere = await RunAsync([.. copy, "--member=m1=10.0.0.9"]);
+        Assert.DoesNotContain("an address of the original", elsewhere.All, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Default_peer_address_does_not_make_a_replacement()
     {
         (await RunAsync(From, "--yes", "--data-dir", At("first"))).Succeeded();
