@@ -32,7 +32,7 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
     /// <summary>The enforced quota as it is saved: without the copies, which release 0.5.0 does not count.</summary>
     public long ExtendedBytes => EnforcedBytes - CopyBytes;
 
-    /// <summary>What the events of one large delete may take.</summary>
+    /// <summary>What one large delete or its events may take.</summary>
     public long SpareBytes => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, CeilingBytes - UsedBytes);
 
     /// <summary>Whether a checkpoint that fills the quota can be loaded while the present store serves reads.</summary>

@@ -25,12 +25,18 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
     /// <summary>This fraction of the memory quota lets others write while one user's burst fills the rest.</summary>
     private const int GrowthReserveDivisor = 32;
 
+    /// <summary>A delete of this many keys is always admitted, so that any store can be made smaller.</summary>
+    private const int DeletedKeysMin = 100;
+
     private readonly TenantCharges _tenants = new(node);
     private readonly UserShares _growth = new("transactions");
     private long _pendingGrowth;
+    private long _pendingDeletedKeys;
 
     private long MemoryBytesMaxUnderAlarm
         => Math.Max(SpaceUse.WithTombstones(node.MemoryQuota.ConfiguredBytes), node.MemoryQuota.EnforcedBytes);
+
+    private long DeletedKeysMax => Math.Max(DeletedKeysMin, node.MemoryQuota.SpareBytes / MemoryCost.Deletion);
 
     public ValueTask<OpResult> SubmitAsync(EncodedWrite write)
     {
@@ -131,9 +137,59 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
             throw EtcdException.WithReason(EtcdError.NoSpace, "the memory quota is exhausted; raise the memory limit");
         }
 
+        var keys = command is DeleteRangeRequest or TxnRequest ? KeysToReserve((RequestOp)command, write.Payload) : 0;
         var growth = GrowthOf(command, pending.Payload.Length);
-        return growth < ReservedGrowthMin ? SendAsync(pending) : SendReservedAsync(pending, growth);
+        return keys > DeletedKeysMin ? SendLargeDeleteAsync(pending, growth, keys) : SendAsync(pending, growth);
     }
+
+    // The configured quota leaves room to delete every key at once. Above it, such an entry could exhaust the heap of
+    // every member, and again at each replay.
+    private long KeysToReserve(RequestOp request, ReadOnlyMemory<byte> payload)
+    {
+        var memory = node.MemoryQuota;
+        if (memory.HeapBytes == 0 || memory.UsedBytes <= SpaceUse.WithOvershoot(memory.ConfiguredBytes))
+        {
+            return 0;
+        }
+
+        // Apply refuses a request without permission, whose sender must not learn how many keys a range has.
+        var isPermitted = AuthGuard.CheckRead(node.Auth, CommandCodec.RequesterOf(payload), request) == EtcdError.None;
+        var (keys, keysMax) = (isPermitted ? DeletedKeysOf(request) : 0, DeletedKeysMax);
+        if (keys > keysMax)
+        {
+            throw EtcdException.WithReason(
+                EtcdError.RequestTooLarge,
+                $"the memory suffices to delete {keysMax} keys at once; delete smaller ranges, and compact after each");
+        }
+
+        return keys;
+    }
+
+    // Concurrent deletes are applied in one batch, so they must fit together.
+    private async ValueTask<OpResult> SendLargeDeleteAsync(PendingCommand pending, long growth, long keys)
+    {
+        var together = Interlocked.Add(ref _pendingDeletedKeys, keys);
+        try
+        {
+            Refuse(together > DeletedKeysMax ? EtcdError.TooManyRequests : EtcdError.None);
+            return await SendAsync(pending, growth).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Add(ref _pendingDeletedKeys, -keys);
+        }
+    }
+
+    private long DeletedKeysOf(RequestOp request) => request switch
+    {
+        DeleteRangeRequest { RangeEnd.IsEmpty: false } delete
+            => node.View.Range(new() { Key = delete.Key, RangeEnd = delete.RangeEnd, CountOnly = true }).Count,
+        TxnRequest txn => Math.Max(txn.Success.Sum(DeletedKeysOf), txn.Failure.Sum(DeletedKeysOf)),
+        _ => 0,
+    };
+
+    private ValueTask<OpResult> SendAsync(PendingCommand pending, long growth)
+        => growth < ReservedGrowthMin ? SendAsync(pending) : SendReservedAsync(pending, growth);
 
     private ValueTask<OpResult> SendAsync(PendingCommand pending)
     {

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """
-Moves a store that takes three quarters of the heap into a memory cgroup. Its member must accept a put, apply a delete
-of every key, replay that after a kill, compact, and accept a put again. Needs root.
+Moves a store that takes three quarters of the heap into a memory cgroup. Its member must accept a put, replay a delete
+of every key that was admitted with more memory, compact, and accept a put again. Needs root.
 """
 import argparse
 import os
@@ -17,7 +17,7 @@ PUTS_PER_TXN = 128
 
 
 def run(cluster, launcher, keys, key_bytes, order):
-    def restart():
+    def restart(launcher=launcher):
         cluster.kill(0)
         cluster.start(0, size=1, launcher=launcher)
         return call(cluster, "kv/range", {**ALL, "count_only": True})
@@ -34,8 +34,8 @@ def run(cluster, launcher, keys, key_bytes, order):
     heap = metric(cluster, 0, "actor_etcd_heap_limit_bytes")
     call(cluster, "kv/put", {"key": encode("first")})
     report("start")
-    cluster.ctl("del 0 --from-key --prev-kv --command-timeout 1m")
-    report("delete")
+    restart(launcher=())
+    call(cluster, "kv/deleterange", ALL)
     left = restart()
     assert not left.get("count"), "keys are left"
     report("replay")

@@ -219,11 +219,39 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
     }
 
     [Fact]
-    public async Task Store_above_the_quota_admits_a_delete_of_every_key_and_then_only_puts_that_fit()
+    public async Task Delete_that_would_exhaust_the_heap_is_refused_and_a_smaller_one_passes()
     {
+        var node = await InheritAsync(400, static number => $"{number:d4}");
+        var all = new DeleteRangeRequest(All.Key, All.RangeEnd);
+        Assert.Equal(EtcdError.RequestTooLarge, await FillAsync(_ => node.DeleteRangeAsync(all).AsTask()));
+        Assert.Equal(EtcdError.RequestTooLarge, await FillAsync(_ => node.TxnAsync(new([], [], [all])).AsTask()));
+
+        await node.DeleteRangeAsync(new DeleteRangeRequest("0000", "0120"));
+        Assert.Equal(280, node.View.KeyCount);
+    }
+
+    [Fact]
+    public async Task Deletes_that_fit_the_heap_only_alone_are_not_admitted_together()
+    {
+        var node = await InheritAsync(500, static number => $"{number:d4}");
+
+        await Assert.ThrowsAsync<EtcdException>(
+            () => Task.WhenAll(DeleteAsync("0000", "0200"), DeleteAsync("0200", "0400")));
+
+        Assert.Equal(300, node.View.KeyCount);
+        await DeleteAsync("0200", "0320");
+
+        async Task DeleteAsync(string from, string to) => await node.DeleteRangeAsync(new DeleteRangeRequest(from, to));
+    }
+
+    [Fact]
+    public async Task Store_above_the_quota_that_loses_every_key_at_once_then_admits_only_puts_that_fit()
+    {
+        Settings = Settings with { TxnOpsMax = 720 };
         var node = await InheritAsync(720, static number => $"{number:d4}", quota: Heap * 2 / 5);
         Assert.True(node.MemoryQuota.TrySettle());
-        await node.DeleteRangeAsync(new DeleteRangeRequest(All.Key, All.RangeEnd));
+        var deletes = Enumerable.Range(0, 720).Select(static number => new DeleteRangeRequest($"{number:d4}"));
+        await node.TxnAsync(new([], [.. deletes], []));
         await UntilAsync(() => !node.Alarms.IsEmpty);
         await node.CompactAsync(new CompactionRequest(node.View.Revision, Physical: true));
         await UntilAsync(() => node.Alarms.IsEmpty);
