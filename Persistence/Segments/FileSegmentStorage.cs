@@ -64,6 +64,9 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     /// <summary>Only for a member, which has a scrubber. Without them, opening a segment verifies all of it.</summary>
     public SegmentSummaries? Summaries { get; init; }
 
+    /// <summary>A spill waits for a disk that may hang, so it happens only if more than this is unflushed.</summary>
+    public long UnspilledBytesMax { get; init; } = HeapLimit.Bytes / 16;
+
     public bool HasUnverified => _segments.Any(static entry => entry.Value.IsUnverified);
 
     private SegmentDisk Disk => new(Files, _flush, Sweeper) { Summaries = Summaries };
@@ -156,7 +159,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     public void Spill(IEnumerable<Segment> segments)
     {
         // The portable path maps a file only once its manifest is durable, so writing it would free nothing.
-        if (Files.IsPortable)
+        if (Files.IsPortable || Usage().Unflushed <= UnspilledBytesMax)
         {
             return;
         }

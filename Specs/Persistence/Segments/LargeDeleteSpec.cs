@@ -23,7 +23,7 @@ public sealed class LargeDeleteSpec : IDisposable
 
     public LargeDeleteSpec()
     {
-        _storage = new FileSegmentStorage(_dir.Path, _ => Fsync());
+        _storage = new FileSegmentStorage(_dir.Path, _ => Fsync()) { UnspilledBytesMax = 0 };
         _store = new MvccStore(_storage, new AllLeases(), Settings);
 
         // Descending keys leave the leaves half full, where copying them would cost the most.
