@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 
@@ -190,6 +191,41 @@ public class KeyIndexSpec
         var reads = await Task.WhenAll(readers);
         Assert.All(reads, count => Assert.True(count > 0, "a reader never read"));
         Assert.True(storage.Ids.Length < 20, $"{storage.Ids.Length} segments are left after the rewrites");
+    }
+
+    [Theory]
+    [InlineData(40)]
+    [InlineData(1000)]
+    public async Task Views_keep_their_counts_while_the_writer_deletes_and_recreates_their_keys(int keys)
+    {
+        var seed = SpecEnvironment.NextSeed();
+        var (writes, reads) = (new Random(seed), new Random(seed + 1));
+        var store = new MvccStore(new MemorySegmentStorage(), new AllLeases(), Large);
+        var expected = new SortedSet<string>(StringComparer.Ordinal);
+        for (var round = 1; round <= 100; round++)
+        {
+            var (view, names) = (store.Publish(round, 1).View, expected.ToList());
+            var writer = Task.Run(Write);
+            Check(view, names, reads, $"seed {seed}, during round {round}");
+            await writer;
+            Check(view, names, reads, $"seed {seed}, after round {round}");
+        }
+
+        void Write()
+        {
+            var share = writes.NextDouble();
+            for (var step = 0; step < keys / 4; step++)
+            {
+                Change(store, expected, Name(writes.Next(keys) * 30000 / keys), writes.NextDouble() < share);
+            }
+
+            if (writes.Next(4) == 0 && store.Revision > store.CompactRevision)
+            {
+                store.Compact(store.Revision);
+            }
+
+            store.CompactSlice(keys / 4);
+        }
     }
 
     private static int ReadUntil(MvccStore store, CancellationToken done)
