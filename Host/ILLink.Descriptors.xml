@@ -46,28 +46,4 @@
     <namespace fullname="Akka.Persistence.Serialization" />
     <namespace fullname="Akka.Persistence.Snapshot" />
   </assembly>
-  <assembly fullname="ActorEtcd.Backup">
-    <type fullname="ActorEtcd.Host.Backup.Arbiter.BucketRecords" />
-    <type fullname="ActorEtcd.Host.Backup.BackupActor" />
-    <type fullname="ActorEtcd.Host.Backup.BackupPlugin" />
-  </assembly>
-  <!-- Only what every server creates at its start. Applications keep this assembly whole. -->
-  <assembly fullname="ActorEtcd.Member">
-    <type fullname="ActorEtcd.Client.EtcdEvent" />
-    <type fullname="ActorEtcd.Client.EtcdEventSerializer" />
-    <type fullname="ActorEtcd.Client.EtcdExtension" />
-    <type fullname="ActorEtcd.Client.EtcdWatchEnded" />
-    <type fullname="ActorEtcd.Persistence.Transport.PeerTransport" />
-  </assembly>
-  <assembly fullname="ActorEtcd.Server">
-    <type fullname="ActorEtcd.Host.Embedding.ServerPlugin" />
-    <type fullname="ActorEtcd.Host.Logging.AkkaLastLogger" />
-    <type fullname="ActorEtcd.Host.Logging.AkkaLogActor" />
-    <type fullname="ActorEtcd.Host.Server.DueTimeScheduler" />
-    <type fullname="ActorEtcd.Host.Server.SleepingPinnedDispatcher" />
-  </assembly>
-  <assembly fullname="ActorEtcd.Tools">
-    <type fullname="ActorEtcd.Host.Tools.GrpcProxy.ProxyWatchHubActor" />
-    <type fullname="ActorEtcd.Host.Tools.GrpcProxy.WatchRangeActor" />
-  </assembly>
 </linker>

@@ -12,6 +12,7 @@ namespace ActorEtcd.Specs.Host.Repo;
 public sealed partial class DescriptorsSpec
 {
     private const string Descriptors = "Host/ILLink.Descriptors.xml";
+    private const string ProgramRoots = "Host/ProgramRoots.xml";
 
     private static readonly Assembly[] Cut =
         [typeof(ActorSystem).Assembly, typeof(Akka.Cluster.Cluster).Assembly, typeof(Akka.Persistence.Persistence).Assembly, typeof(RemoteSettings).Assembly];
@@ -55,6 +56,10 @@ public sealed partial class DescriptorsSpec
     }
 
     [Fact]
+    public void Packaged_list_names_only_assemblies_that_every_application_has()
+        => Assert.Empty(Elements("assembly", Descriptors).Except(Cut.Select(static one => one.GetName().Name)));
+
+    [Fact]
     public void Every_name_on_the_list_exists()
     {
         Assembly[] all = [.. Cut, .. Own, Assembly.Load("ActorEtcd.Member")];
@@ -85,7 +90,11 @@ public sealed partial class DescriptorsSpec
     }
 
     private static IEnumerable<string> Elements(string kind) =>
-        XDocument.Parse(Repository.Read(Descriptors)).Descendants(kind).Select(static element => element.Attribute("fullname")!.Value);
+        Elements(kind, Descriptors).Concat(Elements(kind, ProgramRoots));
+
+    private static IEnumerable<string> Elements(string kind, string file) =>
+        XDocument.Parse(Repository.Read(file)).Descendants(kind)
+            .Select(static element => element.Attribute("fullname")!.Value);
 
     private static IEnumerable<string> NamedTypes(Assembly assembly)
     {
