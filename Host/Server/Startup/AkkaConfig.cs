@@ -12,6 +12,9 @@ internal static class AkkaConfig
 {
     private const string ResourceName = "ActorEtcd.Host.host.conf";
 
+    // With either key, the Etcd extension would start a second node or a client, and the server would fail.
+    private const string NoEmbedding = """akka.etcd { data-directory = "", endpoints = "" }""";
+
     public static Akka.Configuration.Config For(ServerOptions options, Akka.Configuration.Config member)
     {
         var text = $$"""
@@ -19,7 +22,8 @@ internal static class AkkaConfig
             akka.cluster.app-version = "{{options.CompatVersion}}"
             akka.cluster.roles = [{{string.Join(", ", options.AdvertiseClientUrls.Select(static url => $"\"{Escape(PeerNode.RoleOf(url.ToString()))}\""))}}]
             """;
-        return ConfigurationFactory.ParseString(options.Hocon ?? string.Empty)
+        return ConfigurationFactory.ParseString(NoEmbedding)
+            .WithFallback(ConfigurationFactory.ParseString(options.Hocon ?? string.Empty))
             .WithFallback(ConfigurationFactory.ParseString(text))
             .WithFallback(member)
             .WithFallback(Embedded())

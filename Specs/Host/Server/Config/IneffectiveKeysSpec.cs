@@ -1,5 +1,9 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Specs.Support;
+using Akka.Actor;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Config;
@@ -19,6 +23,22 @@ public sealed class IneffectiveKeysSpec
     [InlineData("store.segment-bytes", "unknown")]
     public void Key_without_effect_is_named_with_advice(string key, string advice)
         => Assert.Matches($"sets {key}, .*{advice}", Assert.Single(IneffectiveKeys.WarningsFor($"{key} = 1")));
+
+    [Theory]
+    [InlineData("endpoints = \"http://127.0.0.1:1\"")]
+    [InlineData("endpoints = [\"http://127.0.0.1:1\"]")]
+    [InlineData("data-directory = /dev/null/data")]
+    public void Key_of_an_application_does_not_stop_a_server(string setting)
+    {
+        var flags = FlagParser.Parse(ServerFlags.All, [], new Dictionary<string, string>(), static _ => { });
+        var hocon = $"akka.etcd.{setting}\nakka.etcd.raft.check-quorum = off";
+        var options = ServerOptionsReader.Read(flags) with { Hocon = hocon };
+        var config = AkkaConfig.For(options, "akka { loggers = [], actor.provider = local }");
+        using var system = ActorSystem.Create("server", config);
+
+        Assert.NotNull(Etcd.HostedIn(system));
+        Assert.False(system.Settings.Config.GetBoolean("akka.etcd.raft.check-quorum"));
+    }
 
     [Theory]
     [InlineData("")]
