@@ -176,6 +176,38 @@ public sealed class ClientTlsSpec : IDisposable
         Assert.Equal("remote error: tls: bad certificate", TlsFailure.TextOf(refusal));
     }
 
+    /// <summary>The listener then gets the application's OpenSSL context, which has no hooks.</summary>
+    [Theory]
+    [InlineData(SslProtocols.Tls12)]
+    [InlineData(SslProtocols.Tls13)]
+    public async Task Anonymous_session_of_an_application_with_the_same_certificate_is_refused(SslProtocols version)
+    {
+        var anonymous = new SslClientAuthenticationOptions
+        {
+            TargetHost = "localhost",
+            EnabledSslProtocols = version,
+            CertificateChainPolicy = TrustingTheAuthority(),
+        };
+        using var application = new TcpListener(IPAddress.Loopback, 0);
+        application.Start();
+        using var socket = new TcpClient();
+        await socket.ConnectAsync((IPEndPoint)application.LocalEndpoint);
+        using TcpClient accepted = await application.AcceptTcpClientAsync();
+        await using SslStream calling = new(socket.GetStream()), serving = new(accepted.GetStream());
+        await Task.WhenAll(
+            serving.AuthenticateAsServerAsync(new TlsServer(Files(), NullLogger.Instance).OptionsForHandshake()),
+            calling.AuthenticateAsClientAsync(anonymous)).WaitAsync(WaitTimeout);
+        await serving.WriteAsync(new byte[1]);
+        await calling.ReadExactlyAsync(new byte[1]);
+        await using GrpcTestServer server = await ServeAsync(Files(requireClients: true));
+
+        await Assert.ThrowsAnyAsync<Exception>(() => ShownAsync(server, anonymous));
+
+        // Only the hooks send an alert, so the listener has left that context.
+        Exception refusal = await Assert.ThrowsAnyAsync<Exception>(() => ShownAsync(server, anonymous));
+        Assert.StartsWith("remote error: tls:", TlsFailure.TextOf(refusal), StringComparison.Ordinal);
+    }
+
     /// <summary>Until then, a client without TCP_NODELAY holds back its request for a delayed ACK.</summary>
     [Fact]
     public async Task Client_that_has_sent_its_last_handshake_message_gets_a_packet()
