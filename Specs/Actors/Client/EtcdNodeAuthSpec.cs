@@ -221,7 +221,11 @@ public sealed class EtcdNodeAuthSpec : LongTimeoutTestKit
         Assert.Null(CommandCodec.Decode(ExpectMsg<Submit>().Command.Payload).Requester);
     }
 
+#if DEBUG
+    [Fact(Skip = "a Debug build allocates the state of every async method")]
+#else
     [Fact]
+#endif
     public void Serializable_range_costs_no_byte_more_than_the_view_itself_while_users_do_not_matter()
     {
         Apply(AppliedStore.Put("own", "1"));
