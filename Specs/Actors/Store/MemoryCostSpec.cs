@@ -1,12 +1,11 @@
 using System.Runtime.CompilerServices;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Actors.Store;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Xunit;
 using Xunit.Abstractions;
 
-namespace ActorEtcd.Specs.Host.Actors.Client;
+namespace ActorEtcd.Specs.Actors.Store;
 
 /// <summary>Compares what the memory quota counts for an index with what the garbage collector finds.</summary>
 [Collection(AloneCollection.Name)]
@@ -60,21 +59,34 @@ public sealed class MemoryCostSpec(ITestOutputHelper output)
         return store.Publish(1, 1).View.IndexBytes;
     }
 
+    private static long HeapBytes()
+    {
+        GC.Collect();
+        return GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes;
+    }
+
+    // Finalizers and pools free the memory of earlier specs over several collections, which would count as the index.
+    private static long SettledHeapBytes()
+    {
+        var (earlier, latest) = (long.MaxValue, HeapBytes());
+        while (latest < earlier)
+        {
+            GC.WaitForPendingFinalizers();
+            (earlier, latest) = (latest, HeapBytes());
+        }
+
+        return latest;
+    }
+
     private double HeapPerCountedByte(string shape)
     {
         var store = new MvccStore(new MemorySegmentStorage(), new AllLeases(), new StoreSettings());
         var counted = Fill(store, shape);
-        var before = HeapBytes();
+        var before = SettledHeapBytes();
         store.ReleaseIndex();
         var taken = before - HeapBytes();
         GC.KeepAlive(store);
         output.WriteLine($"{shape}: counts {counted} bytes and takes {taken}");
         return (double)taken / counted;
-
-        static long HeapBytes()
-        {
-            GC.Collect();
-            return GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes;
-        }
     }
 }
