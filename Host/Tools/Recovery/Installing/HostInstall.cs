@@ -6,6 +6,7 @@ using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Import;
+using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Persistence.Salvage;
 
 namespace ActorEtcd.Host.Tools.Recovery.Installing;
@@ -112,9 +113,14 @@ internal sealed class HostInstall(
         var path = Path.Combine(existing, $"check-{Guid.NewGuid():N}{DurableFiles.TemporaryExtension}");
         try
         {
-            using var probe = File.OpenHandle(
-                path, FileMode.CreateNew, FileAccess.Write, options: FileOptions.DeleteOnClose);
-            RandomAccess.Write(probe, new byte[bytes], fileOffset: 0);
+            using var probe = OwnerOnly.Open(path, new FileStreamOptions
+            {
+                Mode = FileMode.CreateNew,
+                Access = FileAccess.Write,
+                Options = FileOptions.DeleteOnClose,
+                BufferSize = 0,
+            });
+            probe.Write(new byte[bytes]);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
