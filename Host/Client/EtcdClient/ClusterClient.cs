@@ -22,6 +22,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan ReconnectPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(16);
     private static readonly TimeSpan FailoverStep = TimeSpan.FromSeconds(2);
 
     // The minimum that grpc-go applies too. Servers disconnect clients that ping more often than every five seconds.
@@ -376,7 +377,10 @@ internal sealed partial class ClusterClient : IAsyncDisposable
             catch (GrpcCallException failure)
             {
                 // An attempt that was cut off by the deadline has no cause, so keep the previous attempt's.
-                _lastFailure = attempt > 0 && until.IsOver ? _lastFailure : failure.Detail;
+                // A first attempt with hardly any time follows a connection that the server has closed.
+                bool isCutOff = until.Left < TimerResolution;
+                bool hasEarlierCause = attempt > 0 || timeout < ReconnectPause;
+                _lastFailure = isCutOff && hasEarlierCause ? _lastFailure : failure.Detail;
                 _next++;
             }
             catch (OperationCanceledException)

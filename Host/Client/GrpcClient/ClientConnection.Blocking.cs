@@ -84,7 +84,7 @@ internal sealed partial class ClientConnection
         }
     }
 
-    private static bool IsTimeout(Exception failure)
+    public static bool IsTimeout(Exception failure)
         => (failure as SocketException ?? failure.InnerException as SocketException)?.SocketErrorCode
             is SocketError.TimedOut or SocketError.WouldBlock;
 

@@ -78,13 +78,16 @@ internal sealed class GrpcChannel : IAsyncDisposable
 
         // A loopback connect returns immediately. Elsewhere, only closing the socket can time it out.
         bool isNear = address is IPEndPoint ip && IPAddress.IsLoopback(ip.Address);
-        using Timer? limit = isNear
-            ? null
-            : new Timer(static state => ((Socket)state!).Dispose(), socket, options.ConnectTimeout, Timeout.InfiniteTimeSpan);
+        using var limit = new CancellationTokenSource(isNear ? Timeout.InfiniteTimeSpan : options.ConnectTimeout);
+        using var closing = limit.Token.Register(socket.Dispose);
         try
         {
             socket.Connect(address);
-            socket.ReceiveTimeout = (int)options.HandshakeReadTimeout.TotalMilliseconds;
+
+            // The kernel also accepts connections for a frozen server. To a socket, zero means no limit.
+            socket.ReceiveTimeout = options.ConnectTimeout == Timeout.InfiniteTimeSpan
+                ? 0
+                : (int)Math.Clamp(options.ConnectTimeout.TotalMilliseconds, 1, int.MaxValue);
             SslStream? tls = options.Tls == null
                 ? null
                 : ClientHandshake.Make(new NetworkStream(socket, ownsSocket: false), options.Tls);
@@ -96,7 +99,9 @@ internal sealed class GrpcChannel : IAsyncDisposable
             or IOException)
         {
             socket.Dispose();
-            throw new GrpcCallException(StatusCode.Unavailable, $"cannot connect to {authority}: {TlsFailure.KnownTextOf(failure) ?? failure.Message}", failure);
+            bool hasTimedOut = limit.IsCancellationRequested || ClientConnection.IsTimeout(failure);
+            string why = hasTimedOut ? "timed out" : TlsFailure.KnownTextOf(failure) ?? failure.Message;
+            throw new GrpcCallException(StatusCode.Unavailable, $"cannot connect to {authority}: {why}", failure);
         }
     }
 

@@ -10,9 +10,6 @@ internal sealed record GrpcChannelOptions
     /// <summary>How long TCP connect plus the server's first SETTINGS may take.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long each read of a blocking TLS handshake may take, also on loopback; zero for no limit.</summary>
-    public TimeSpan HandshakeReadTimeout { get; init; }
-
     /// <summary>
     /// Run continuations on the connection's reader, and batch what they send. This is the cheapest mode, but a blocking continuation
     /// stalls the connection. For load generators.

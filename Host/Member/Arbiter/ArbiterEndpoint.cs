@@ -101,7 +101,6 @@ internal sealed class ArbiterEndpoint(ClientEndpoint endpoint, ArbiterSettings s
         {
             IsBlocking = true,
             ConnectTimeout = timeout,
-            HandshakeReadTimeout = timeout,
             Tls = tls?.OptionsFor(endpoint.Host),
         });
     }

@@ -66,6 +66,21 @@ public sealed class ClusterClientSpec
         Assert.Equal(1, _puts);
     }
 
+    [Theory]
+    [InlineData("127.0.0.1")]
+    [InlineData("localhost")]
+    public async Task Blocking_call_to_a_frozen_tls_server_times_out(string host)
+    {
+        using var frozen = new TcpListener(IPAddress.Loopback, 0);
+        frozen.Start();
+        var options = OptionsFor($"https://{host}:{((IPEndPoint)frozen.LocalEndpoint).Port}");
+        options = options with { IsBlocking = true, DialTimeout = TimeSpan.FromSeconds(1) };
+        await using var client = ClusterClient.Create(options);
+        var call = Task.Run(() => client.CallAsync(EtcdMethods.Put, new PutRequest()));
+        var failure = await Assert.ThrowsAsync<ClientRpcException>(() => call.WaitAsync(Within));
+        Assert.EndsWith(": timed out", failure.Cause, StringComparison.Ordinal);
+    }
+
     private static ClusterClientOptions OptionsFor(params string[] endpoints) => new() { Endpoints = [.. endpoints.Select(ClientEndpoint.Parse)], DialTimeout = Within };
 
     private Task<GrpcTestServer> ServeAsync(int refusals) => GrpcTestServer.StartAsync(table => table
