@@ -77,10 +77,12 @@ internal sealed class RecoveryPlanner
 
     // Of several sources with one log, only the furthest is replayed, and so has a state to compare.
     private bool Reaches(SourceFacts one, SourceFacts other) => one.Covers(other) || _current.Any(via =>
-        one.Log.SharedWith(other.Log) is null && via.Log.SharedWith(other.Log) is not null
-        && via.Damage.IsEmpty && one.Covers(via) && via.Covers(other));
+        !SharesLog(one, other) && SharesLog(via, other) && via.Damage.IsEmpty && one.Covers(via) && via.Covers(other));
 
-    // A replay to an earlier state ends too soon to be compared with a standby, and needs none.
+    private static bool SharesLog(SourceFacts one, SourceFacts other) => one.Log.SharedWith(other.Log) is not null;
+
+    // A replay to an earlier state ends before its standby does, so the two would pass for different histories. The
+    // standby adds nothing if it has the same keys at that revision, or cannot give that state at all.
     private bool IsNeedless(SourceFacts source) => _current.Any(one => _request.IsWithin(one) && source.Follows(one)
         && (one.HasKeysOf(source, _request.Revision ?? 0) ?? source.Unusable is not null));
 
@@ -129,7 +131,7 @@ internal sealed class RecoveryPlanner
     private bool IsSameCluster(SourceFacts earlier, SourceFacts later)
     {
         var hasSameVoters = earlier is not { Kind: SourceKind.Directory, Voters.IsEmpty: false }
-            || later.Voters.IsEmpty || later.Log.SharedWith(earlier.Log) is null || IsQuorum(later.Voters, of: earlier);
+            || later.Voters.IsEmpty || !SharesLog(later, earlier) || IsQuorum(later.Voters, of: earlier);
         var isNamed = later.Kind == SourceKind.Directory || later.Follows(earlier) || _sources.Any(source =>
             source.Kind == SourceKind.Directory && later.Log.SharedWith(source.Log) >= later.FirstIndex);
         var hasSameAddresses = earlier.Kind == SourceKind.Directory || earlier.IsStandby
