@@ -23,6 +23,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
 {
     private int _refusals;
     private int _plainRefusals;
+    private int _tornRefusals;
     private int _earlierStates;
 
     [Fact]
@@ -51,6 +52,7 @@ public sealed class DisasterSpec(ITestOutputHelper output)
 
         var refusals = _refusals;
         output.WriteLine($"{count} disasters, {plain} plain, {refusals} refusals, {_plainRefusals} of plain ones");
+        output.WriteLine($"{_tornRefusals} of the plain ones were refused for a torn WAL");
         Remnant[] directories = [.. remnants.Where(static remnant => remnant.Kind == SourceKind.Directory)];
         foreach (var fetched in directories.Where(static remnant => remnant.Eras.Max() <= Era.Production))
         {
@@ -291,7 +293,9 @@ public sealed class DisasterSpec(ITestOutputHelper output)
         _plainRefusals += disaster.IsPlain ? 1 : 0;
         Assert.False(Path.Exists(directory) || report.TryGetProperty("chosen", out _), result.Errors);
         var reason = report.GetProperty("reason").ToString();
-        var isInDoubt = reason.Contains("torn write", StringComparison.Ordinal)
+        var isTorn = reason.Contains("torn write", StringComparison.Ordinal);
+        _tornRefusals += disaster.IsPlain && isTorn ? 1 : 0;
+        var isInDoubt = isTorn
             || (disaster.HasOutdatedQuorum && reason.Contains("without a quorum's", StringComparison.Ordinal));
         if (!disaster.HasNonces && report.TryGetProperty("recommended", out var recommended))
         {
