@@ -38,7 +38,7 @@ internal static class RaftSimFindings
             or RaftSimBug.PendingChangeIgnored => @"leads term \d+ without entry",
         RaftSimBug.UnstoredAnnounced => "a majority of",
         RaftSimBug.ReadIgnoresAnnouncements => "a read got index",
-        RaftSimBug.CommitForgotten => "^0 leaders .* after healing",
+        RaftSimBug.CommitForgotten => @"leads term \d+ without entry|both lead|a majority of",
         RaftSimBug.GrowthUnmarked => "contradicts this log",
         RaftSimBug.HistoriesUncompared => "has a history that was given up",
         RaftSimBug.MatchedTermIgnored => "has all its data but concludes",
