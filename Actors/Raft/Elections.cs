@@ -192,6 +192,21 @@ internal static class Elections
         Durability.SendWhenDurable(s, new PeerMessage.VoteReply(s.Id, m.From, s.Term, Granted: true), fx);
     }
 
+    /// <summary>
+    /// A promoted learner may have the longest log without knowing that its promotion is committed. It then rejects
+    /// every candidate and never campaigns, so nobody leads while its vote is needed. A candidate therefore answers a
+    /// rejection with its commit index, even if the rejection is of an older term.
+    /// </summary>
+    public static void HintIfRejected(RaftState s, PeerMessage message, List<RaftEffect> fx)
+    {
+        var isRejection = message is PeerMessage.PreVoteReply { Granted: false }
+            or PeerMessage.VoteReply { Granted: false };
+        if (isRejection && s.Role is RaftRole.PreCandidate or RaftRole.Candidate)
+        {
+            SendCommitHint(s, message.From, s.Log.LastIndex, fx);
+        }
+    }
+
     public static void OnTimeoutNow(RaftState s, PeerMessage.TimeoutNow m, List<RaftEffect> fx)
     {
         s.Health.ChosenUntil = m.IsChoice ? s.Now + (Placement.ChoicePeriods * s.Settings.HealthPeriod) : TimeSpan.Zero;
@@ -241,15 +256,15 @@ internal static class Elections
     }
 
     /// <summary>
-    /// Sends the commit index to a rejected candidate. A removed leader has the longest log, so it rejects every candidate but cannot
-    /// lead. The others proceed without it once they know that its removal is committed.
+    /// Sends the commit index to the other side of a rejection. A removed leader has the longest log, so it rejects
+    /// every candidate but cannot lead. The others proceed without it once they know that its removal is committed.
     /// </summary>
-    private static void SendCommitHint(RaftState s, MemberId candidate, long lastIndex, List<RaftEffect> fx)
+    private static void SendCommitHint(RaftState s, MemberId peer, long lastIndex, List<RaftEffect> fx)
     {
         var index = Math.Min(s.Log.CommitIndex, lastIndex);
         if (index > 0 && s.Log.TermAt(index) is var term and > 0)
         {
-            fx.Add(new RaftEffect.Send(new PeerMessage.EntryCommitted(s.Id, candidate, index, term)));
+            fx.Add(new RaftEffect.Send(new PeerMessage.EntryCommitted(s.Id, peer, index, term)));
         }
     }
 

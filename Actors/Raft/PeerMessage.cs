@@ -81,8 +81,8 @@ internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : IN
         : PeerMessage(From, To, Term);
 
     /// <summary>
-    /// The entry with this index and term is committed. That stays true, so the term rules do not apply. Sent to rejected candidates,
-    /// because a removed member may be the only one that knows.
+    /// The entry with this index and term is committed. That stays true, so the term rules do not apply. Both sides
+    /// of a rejected vote send it, because either may be the only one that knows of a committed membership change.
     /// </summary>
     public sealed record EntryCommitted(MemberId From, MemberId To, long Index, long EntryTerm)
         : PeerMessage(From, To, 0);

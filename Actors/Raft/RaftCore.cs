@@ -182,10 +182,14 @@ internal static class RaftCore
         {
             fx.Add(new RaftEffect.Ignore(message, "the sender was removed"));
         }
-        else if (PeerAdmission.Admit(s, message, fx) && Terms.Admit(s, message, fx))
+        else if (PeerAdmission.Admit(s, message, fx))
         {
-            Arbitration.OnMessage(s, message);
-            Dispatch(s, message, fx);
+            Elections.HintIfRejected(s, message, fx);
+            if (Terms.Admit(s, message, fx))
+            {
+                Arbitration.OnMessage(s, message);
+                Dispatch(s, message, fx);
+            }
         }
 
         Finish(s, fx);

@@ -77,7 +77,7 @@ inline campaign(p) {
     count_votes(p)
 }
 
-/* A member that rejects a candidate sends it the commit index. */
+/* After a rejection, the voter and the candidate send each other their commit index. */
 inline hint_commit(from, to) {
     compare_logs(from, to);
     k = (disk[from].commit < disk[to].length -> disk[from].commit : disk[to].length);
@@ -100,7 +100,9 @@ inline request_vote(p, q) {
             record_vote(q);
             mem[p].votes = mem[p].votes | BIT(ID(q));
             count_votes(p)
-        :: else -> hint_commit(q, p)
+        :: else ->
+            hint_commit(q, p);
+            hint_commit(p, q)
         fi
     :: else
     fi

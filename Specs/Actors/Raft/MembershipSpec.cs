@@ -169,6 +169,40 @@ public sealed class MembershipSpec
         Assert.Equal(2, candidate.State.Log.CommitIndex);
     }
 
+    /// <summary>Member 2 promoted this one, and then lost the next entry in a crash.</summary>
+    [Theory]
+    [InlineData(true, 5)]
+    [InlineData(true, 6)]
+    [InlineData(false, 5)]
+    public void Learner_that_rejects_a_candidate_learns_that_its_promotion_is_committed(bool preVote, long term)
+    {
+        var change = ConfigurationChangeCodec.Encode(new(ConfigurationChangeKind.AddVoter, Me, Bytes.Empty));
+        LogEntry[] shared = [CoreMember.Entry(1, 5), new(2, 5, EntryKind.ConfigurationChange, change)];
+        var before = RaftConfiguration.OfVoters(Second) with { Learners = [Me] };
+        var learner = new CoreMember(
+            recovered: new LogRecovered(5, MemberId.None, null, [.. shared, CoreMember.Entry(3, 5)], CommitIndex: 1),
+            adjust: settings => settings with { InitialConfiguration = before });
+        var candidate = new CoreMember(
+            voters: 2,
+            new LogRecovered(term, Second, null, [.. shared], CommitIndex: 2),
+            settings => settings with { Id = Second, PreVote = preVote });
+
+        candidate.Applied(2).TimeOut();
+        learner.After(2500);
+        Deliver(candidate, learner);
+        Deliver(learner, candidate);
+        Deliver(candidate, learner);
+        Assert.Equal(2, learner.State.Log.CommitIndex);
+
+        static void Deliver(CoreMember from, CoreMember to)
+        {
+            List<PeerMessage> sent = [.. from.Sent<PeerMessage>()];
+            sent.AddRange(from.Flush().Sent<PeerMessage>());
+            Assert.NotEmpty(sent);
+            to.Do((s, fx) => sent.ForEach(message => RaftCore.Receive(s, message, fx)));
+        }
+    }
+
     [Fact]
     public void Promotion_of_a_lagging_voter_is_not_refused_as_that_of_a_learner()
     {
