@@ -3,6 +3,7 @@ using ActorEtcd.Checkpoints;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Raft.Shell;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
@@ -153,6 +154,22 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
 
         var vote = _log.ExpectMsg<PersistTermAndVote>();
         Assert.Equal((4L, Me), (vote.Term, vote.Vote));
+    }
+
+    [Fact]
+    public void Stamp_with_another_directory_stops_the_member_only_if_its_sender_is_not_removed()
+    {
+        var log = LogRecovered.Nothing with { Term = 2, Entries = [CoreMember.Entry(1, 2)] };
+        var (table, launch) = (IncarnationTable.New(directoryId: 1), new Incarnation(DirectoryId: 2, 0, 1, 0));
+        table = table with { Peers = table.Peers.Add(Second, launch).Add(Third, launch) };
+        var raft = Start(log, removed: Second, new MemoryIncarnationStore(table));
+        var stamp = new IncarnationStamp(launch, Receiver: table.Own with { DirectoryId = 9 });
+
+        raft.Tell(new PeerMessage.Heartbeat(Second, Me, 2, 0, 0, 0) { Stamp = stamp });
+        raft.Tell(new PeerMessage.EntryCommitted(Second, Me, 1, 2) { Stamp = stamp });
+        raft.Tell(new PeerMessage.EntryCommitted(Third, Me, 1, 2) { Stamp = stamp });
+
+        Assert.Equal(Third, _parent.FishForMessage<HistoryConflict>(static _ => true).Peer);
     }
 
     [Fact]
@@ -388,7 +405,8 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
         }
     }
 
-    private IActorRef Start(LogRecovered? recovered = null, MemberId removed = default)
+    private IActorRef Start(
+        LogRecovered? recovered = null, MemberId removed = default, IIncarnationStore? incarnations = null)
     {
         var settings = new RaftSettings
         {
@@ -396,6 +414,7 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
             InitialConfiguration = RaftConfiguration.OfVoters(Me, Second, Third),
             RandomSeed = 3,
             Checkpoints = _checkpoints,
+            Incarnations = incarnations,
         };
         var time = Time;
         var start = _start;

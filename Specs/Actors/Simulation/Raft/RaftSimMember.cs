@@ -163,8 +163,13 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
     public void Receive(PeerMessage message)
     {
-        // As the actor does. To a sole voter, a removed leader would look like one of another history.
-        if (Terms.IsOfLeader(message) && !IsFork && _group.IsSoleVoter(Id) && world.Members[(int)message.From.Value - 1].RemovedAt <= _applied)
+        // The actor drops nearly all messages of a removed member, and the stamps of the rest. Here the core gets them,
+        // which brings planted bugs to light, except the two kinds that would make it stop an intact member.
+        var isSenderRemoved = !IsFork && world.Members[(int)message.From.Value - 1].RemovedAt <= _applied;
+        var seemsOtherHistory = Terms.IsOfLeader(message) && _group.IsSoleVoter(Id);
+        var knowsOtherDirectory = message.Stamp?.Receiver is { } launch && _state?.Incarnations?.Table is { } table
+            && !table.Continues(launch) && launch.DirectoryId != table.Own.DirectoryId;
+        if (isSenderRemoved && (seemsOtherHistory || (knowsOtherDirectory && !HasLostLog)))
         {
             return;
         }
