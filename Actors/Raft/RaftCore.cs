@@ -301,7 +301,8 @@ internal static class RaftCore
 
         if (Terms.IsOfLeader(message))
         {
-            // Stamps and the term check of forwarded proposals came in the same release.
+            // A leader without stamps has release 0.1.0, and may append a forwarded proposal in a later term. If this
+            // member took that proposal for lost and sent it again, the write would be applied twice.
             s.LeaderFencesProposals = message.Stamp is not null;
         }
 

@@ -77,7 +77,9 @@ internal sealed class EpochSchedule(RaftSettings settings)
         var isSpent = pair.Record is { } record && record.Epoch == epoch.Number
             && (!record.IsOpen || _begun.Term != s.Term || hasAged);
 
-        // A holder readmits its peer first, because that is the only step after which it can claim again.
+        // Any change of epoch ends the holder's right to commit alone. If the peer failed again before it had stored
+        // the change, the holder could claim only a following epoch of the same record, and would otherwise stop. So
+        // it readmits its peer before it drops or replaces the record.
         return pair.IsHolder ? following
             : !IsWanted(s) ? ArbiterEpoch.None
             : LacksRecord(pair) && Created != 0 ? new ArbiterEpoch(Created, 1)

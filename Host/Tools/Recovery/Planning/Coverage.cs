@@ -23,8 +23,9 @@ internal static class Coverage
             ? own == others
             : null;
 
-    // A restored copy repeats its original's ids and positions, and has passed through its state. So that proves
-    // nothing about later writes, except between a standby and its source, of which only one takes writes.
+    // A restored copy repeats its original's ids and positions, and has passed through its state. If an equal earlier
+    // state counted as proof, a staging copy would win over its stopped original. So the final states must be equal,
+    // except between a standby and its source, of which only one takes writes.
     private static bool HasStateOf(SourceFacts one, SourceFacts other)
     {
         var hasKeys = (one.Hash is not null && one.Hash == other.Hash)

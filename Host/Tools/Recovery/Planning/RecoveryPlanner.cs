@@ -75,9 +75,14 @@ internal sealed class RecoveryPlanner
         static bool IsUnreadable(SourceFacts source) => source is { HasLostEnd: true, Log.LastIndex: 0, Revision: < 2 };
     }
 
-    // Of several sources with one log, only the furthest is replayed, and so has a state to compare.
-    private bool Reaches(SourceFacts one, SourceFacts other) => one.Covers(other) || _current.Any(via =>
-        !SharesLog(one, other) && SharesLog(via, other) && via.Damage.IsEmpty && one.Covers(via) && via.Covers(other));
+    // Of several sources with one log, only the furthest is replayed, and so has a state to compare. A standby has no
+    // log, so it would pass for another history than the shorter ones, unless the furthest stands in for them.
+    private bool Reaches(SourceFacts one, SourceFacts other)
+    {
+        return one.Covers(other) || (!SharesLog(one, other) && _current.Where(StandsIn).Any(one.Covers));
+
+        bool StandsIn(SourceFacts via) => SharesLog(via, other) && via.Damage.IsEmpty && via.Covers(other);
+    }
 
     private static bool SharesLog(SourceFacts one, SourceFacts other) => one.Log.SharedWith(other.Log) is not null;
 
