@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Host.Server.Discovery;
@@ -57,6 +58,7 @@ public sealed class EtcdServer : IAsyncDisposable
     /// <exception cref="ConfigException">A flag is unknown or invalid; the message names it.</exception>
     public static async Task<EtcdServer> StartAsync(IReadOnlyList<string> flags, ILoggerFactory loggerFactory, CancellationToken cancellationToken = default)
     {
+        AkkaAssumptions.Require();
         var output = new ApplicationLog(loggerFactory.CreateLogger<EtcdServer>());
         var options = ServerOptionsReader.Read(FlagParser.Parse(
             ServerFlags.All, flags, new Dictionary<string, string>(), warning => output.Write(LogSeverity.Warn, "config", warning, [])));
