@@ -39,9 +39,9 @@ internal sealed class CertificateSteps(TrustDomain domain)
             + $"They work until you have done this:\n\n{steps}{OldReleaseNote}";
     }
 
-    public static string ListsStep(IEnumerable<MemberFolder> members) => $"""
+    public static string ListsStep(IEnumerable<MemberFolder> members, string guard = "") => $"""
         Copy the revocation. A host that is down learns it from the others when it starts:
-            {CopyLists(members)}
+            {CopyLists(members, guard)}
         """;
 
     public string RestartStep(string reason) => $"""
@@ -81,11 +81,12 @@ internal sealed class CertificateSteps(TrustDomain domain)
            actor-etcd init rotate retire --out {Quote(cluster)}
         """;
 
+    // A host that is down may also have stopped the earlier phases, and the hosts after it would refuse new keys.
     public string AfterRetire() => $"""
         Phase 3 of 3: members and clients stop trusting the old CAs.
 
         1. Copy the CAs, and expect "Every member has the files":
-            {CopyInRounds(domain.Members, Keys, Bundles)}
+            {CopyInRounds(domain.Members, LedgerOnly, Keys, Bundles)}
 
         2. {RestartStep("If a key has leaked, restart the members to close open connections.")}
 

@@ -10,6 +10,8 @@ internal static class HostCommands
 
     public const string Bundles = "cas";
     public const string Keys = "keys";
+    public const string LedgerOnly = "ledger";
+    public const string EditInPlace = "sed -i --follow-symlinks";
 
     private const string Statements = "revocations";
     private const string Install = "actor-etcd init install";
@@ -44,7 +46,7 @@ internal static class HostCommands
     /// </summary>
     public static string CheckFolder(IEnumerable<MemberFolder> members) => Lines([
         "current=true",
-        .. members.Select(static member => $"{Copy(member, "ledger")} || [ $? = 255 ] || current=false"),
+        .. members.Select(static member => $"{Copy(member, LedgerOnly)} || [ $? = 255 ] || current=false"),
     ]);
 
     /// <summary>No host gets a round's files before all have those of the round before.</summary>
@@ -55,12 +57,12 @@ internal static class HostCommands
         return Lines([
             $"(for parts in {parts}; do",
             .. members.Select(static member => $"  {Copy(member, "$parts")} || exit"),
-            "done; echo Every member has the files.)",
+            "done; echo Every member has the files.) || ! echo STOPPED. Repeat this step before you go on.",
         ]);
     }
 
-    public static string CopyLists(IEnumerable<MemberFolder> members)
-        => Lines(members.Select(static member => Copy(member, $"lists,{Statements}")));
+    public static string CopyLists(IEnumerable<MemberFolder> members, string guard)
+        => Lines(members.Select(member => guard + Copy(member, $"lists,{Statements}")));
 
     public static string Restart(IEnumerable<MemberFolder> members)
         => Lines(members.GroupBy(static member => member.Cluster).Select(RestartCluster));
@@ -72,7 +74,7 @@ internal static class HostCommands
         return $"""
             for host in {string.Join(' ', members.Select(static member => member.Member.Host))}; do
                   echo {Quote(edit)} |
-                    ssh root@$host sed -i -f - /etc/etcd/etcd.conf
+                    ssh root@$host {EditInPlace} -f - /etc/etcd/etcd.conf
                 done
             """;
     }

@@ -18,6 +18,7 @@ internal sealed class HostFolder(string directory, ServiceAccount account)
             throw new ConfigException($"NOT COPIED: this host has no {directory}. Check that it is a member's");
         }
 
+        CheckName(update);
         CheckDates(update, now);
         CheckLedger(update);
         Replace(update.Files);
@@ -37,12 +38,31 @@ internal sealed class HostFolder(string directory, ServiceAccount account)
         }
     }
 
+    // With another member's certificates, clients and peers could no longer verify this host.
+    private void CheckName(HostUpdate update)
+    {
+        var own = MemberFolder.At(directory).NameInSettings;
+        if (own.Length > 0 && update.Member.Length > 0 && own != update.Member)
+        {
+            throw new ConfigException($"NOT COPIED: this host is {own}, but the files are for {update.Member}. "
+                + "Check the host's address, and ETCD_NAME there and in the folder");
+        }
+    }
+
     // An outdated copy of the folder, or another cluster's, would install keys and CAs that the other members refuse.
     private void CheckLedger(HostUpdate update)
     {
         var installed = File.Exists(At(Ledger)) ? File.ReadAllText(At(Ledger)) : "";
         var offered = Encoding.UTF8.GetString(update.Files[Ledger]);
-        if (installed.Split('\n', StringSplitOptions.RemoveEmptyEntries).Except(offered.Split('\n')).Any())
+        var isOffered = installed.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .ToLookup(offered.Split('\n').ToHashSet().Contains);
+        if (isOffered[false].Any() && !isOffered[true].Any())
+        {
+            throw new ConfigException("NOT COPIED: this host and your folder have no certificate in common, "
+                + "so it may belong to another cluster. Check --out and the host's address");
+        }
+
+        if (isOffered[false].Any())
         {
             throw new ConfigException(
                 "NOT COPIED: your folder is outdated. Stop here, and give its files to no client or proxy. "

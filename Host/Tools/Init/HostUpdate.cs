@@ -11,11 +11,13 @@ namespace ActorEtcd.Host.Tools.Init;
 /// <c>install.sh</c> can unpack them on a host whose release lacks <c>init install</c>.
 /// </summary>
 /// <param name="Lists">The file that each setting of a revocation list must name.</param>
-internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<string, string> Lists)
+/// <param name="Member">The name in the folder's settings; empty if they have none.</param>
+internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<string, string> Lists, string Member)
 {
     public const string Ledger = CertificateLedger.SerialsFile;
 
     private const string ListsEntry = ".lists";
+    private const string MemberEntry = ".member";
     private const string ValidityEntry = ".validity";
     private const string ServerCertificate = "server.pem";
 
@@ -30,7 +32,9 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
             : [];
         var names = parts.SelectMany(FilesOf).Append(Ledger).Distinct();
         var files = names.ToDictionary(name => name, name => File.ReadAllBytes(Path.Combine(member.Location, name)));
-        return new(files, lists);
+        var update = new HostUpdate(files, lists, member.NameInSettings);
+        update.CheckLoadable(member.Location);
+        return update;
 
         // A missing file must fail the command. Otherwise the host could get a certificate without its key, or keep
         // trusting a CA that the operator takes for retired.
@@ -51,6 +55,7 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
     {
         var files = ReadEntries(input);
         files.Remove(ValidityEntry);
+        files.Remove(MemberEntry, out var member);
         files.Remove(ListsEntry, out var listed);
         Dictionary<string, string> lists = [];
         foreach (var line in Encoding.UTF8.GetString(listed ?? []).Split('\n', StringSplitOptions.RemoveEmptyEntries))
@@ -63,7 +68,7 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
             lists[setting] = file;
         }
 
-        return files.ContainsKey(Ledger) ? new(files, lists) : throw Invalid();
+        return files.ContainsKey(Ledger) ? new(files, lists, Encoding.UTF8.GetString(member ?? [])) : throw Invalid();
     }
 
     /// <summary>Null without certificates. Those of a member are issued together, so one stands for all.</summary>
@@ -81,6 +86,7 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
     public void Write(Stream output)
     {
         using var archive = new TarWriter(output, leaveOpen: true);
+        Add(MemberEntry, Encoding.UTF8.GetBytes(Member));
         Add(ListsEntry, Encoding.UTF8.GetBytes(string.Concat(Lists.Select(static one => $"{one.Key} {one.Value}\n"))));
         if (Validity() is var (start, end))
         {
@@ -103,6 +109,25 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
                 UserName = "root",
                 GroupName = "etcd",
             });
+        }
+    }
+
+    // A running member keeps what it has if it cannot load a new file, so the fault would show only at its next start.
+    private void CheckLoadable(string folder)
+    {
+        foreach (var pair in KeyPairs.Where(pair => Files.ContainsKey(pair[0])))
+        {
+            CertificateFiles.ReadCertificate(Path.Combine(folder, pair[0]), Path.Combine(folder, pair[1]));
+        }
+
+        foreach (var kind in TrustKind.Both.Where(kind => Files.ContainsKey(kind.Bundle)))
+        {
+            CertificateFiles.ReadAuthorities(Path.Combine(folder, kind.Bundle));
+        }
+
+        foreach (var list in Lists.Values)
+        {
+            CertificateFiles.ReadRevoked(Path.Combine(folder, list));
         }
     }
 

@@ -12,6 +12,8 @@ internal sealed record MemberFolder(string Cluster, string Name)
 
     public string[] Lines => File.ReadAllLines(Path.Combine(Location, SettingsFile));
 
+    public string NameInSettings => Has(SettingsFile) ? Find("NAME") ?? "" : "";
+
     public PlannedMember Member
         => PlannedMember.Parse($"{Name}={Setting("ADVERTISE_CLIENT_URLS").Split(',')[0].Split("://")[^1]}");
 

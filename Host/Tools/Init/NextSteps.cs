@@ -7,7 +7,7 @@ internal sealed class NextSteps(string root)
     private const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
     private const string NameColumn = "$3";
     private const string PeerUrlColumn = "$4";
-    private const string MarkFormed = "sed -i /^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
+    private const string MarkFormed = "/^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
 
     // A host with data would lose its keys and stay a cluster of its own.
     // The service is ready only with a quorum, so waiting for the first member would never end.
@@ -75,21 +75,12 @@ internal sealed class NextSteps(string root)
 
     public string AfterReplacement(PlannedMember member, TrustDomain domain, string formerUrl)
     {
-        // If the step is done late or again, the new member has that name too.
-        var exceptNew = formerUrl != member.PeerUrl ? $" && {PeerUrlColumn} != \"{member.PeerUrl}\"" : "";
-        var hasStarted = Is(NameColumn, member.Name) + exceptNew;
-        var neverStarted = $"{Is(NameColumn, "")} && {Is(PeerUrlColumn, formerUrl)}";
+        // Revoking a voter whose removal was refused would cost the quorum at the next restart.
+        var others = domain.Members.Where(one => one.Name != member.Name);
         var steps = new CertificateSteps(domain);
-        var remove = $"""
-            Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
-                {AsRoot}
-                {CheckFolder(member, root)}
-                old={IdOf($"{hasStarted} ||\n      {neverStarted}")}
-                {HostCommands.IfCurrent}if [ -n "$old" ]; then etcdctl member remove "$old"; fi
-            """;
         return Numbered([
-            remove,
-            CertificateSteps.ListsStep(domain.Members.Where(one => one.Name != member.Name)),
+            RemoveStep(member, formerUrl),
+            CertificateSteps.ListsStep(others, guard: "${removed:?finish step 1} && "),
             .. JoinSteps(member),
             steps.RestartStep("If the old machine's keys may have leaked, restart the members."),
             steps.ProxyStep(),
@@ -114,8 +105,8 @@ internal sealed class NextSteps(string root)
         """;
 
     // A member has no name in that list until it has started.
-    private static string IdOf(string condition)
-        => $"\"$(etcdctl member list | awk -F ', ' '{condition} {{ print $1 }}')\"";
+    private static string IdOf(string condition, string list = "etcdctl member list")
+        => $"\"$({list} | awk -F ', ' '{condition} {{ print $1 }}')\"";
 
     private static string Is(string column, string value) => $"{column} == \"{value}\"";
 
@@ -130,11 +121,32 @@ internal sealed class NextSteps(string root)
 
     private string FormedStep(IReadOnlyList<PlannedMember> members) => $"""
         Let a member that loses its disk recover from its peers:
-            etcdctl endpoint health && {MarkFormed} {Quoted()}/*/etcd.conf &&
+            etcdctl endpoint health && sed -i {MarkFormed} {Quoted()}/*/etcd.conf &&
               for host in {string.Join(' ', members.Select(static member => member.Host))}; do
-                ssh root@$host {MarkFormed} /etc/etcd/etcd.conf
+                ssh root@$host {HostCommands.EditInPlace} {MarkFormed} /etc/etcd/etcd.conf
               done
         """;
+
+    // If this step is done late or again, the new member has the old one's name. They differ in their address, or
+    // else only in their certificate.
+    private string RemoveStep(PlannedMember member, string formerUrl)
+    {
+        var hasMoved = formerUrl != member.PeerUrl;
+        var hasStarted = Is(NameColumn, member.Name) + (hasMoved ? $" && {PeerUrlColumn} != \"{member.PeerUrl}\"" : "");
+        var neverStarted = $"{Is(NameColumn, "")} && {Is(PeerUrlColumn, formerUrl)}";
+        var findOld = $"old={IdOf($"{hasStarted} ||\n      {neverStarted}", "echo \"$members\"")}";
+        var spareNew = $"ssh root@{member.Host} cat /etc/etcd/peer.pem < /dev/null 2>&1 | "
+            + $"cmp -s - {Quoted(member.Name, "peer.pem")} && old=";
+        return $"""
+            Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
+                {AsRoot}
+                {CheckFolder(member, root)}
+                members=$(etcdctl member list) || current=false
+                {(hasMoved ? findOld : Lines([findOld, spareNew]))}
+                removed=
+                {HostCommands.IfCurrent}if [ -n "$old" ]; then etcdctl member remove "$old"; fi && removed=true
+            """;
+    }
 
     private string[] JoinSteps(PlannedMember member) =>
     [

@@ -9,6 +9,12 @@ trap 'rm -r "$new"' EXIT
 if ! tar -C "$new" -xmf - || [ ! -f "$new/ledger.txt" ]; then
   fail "NOT COPIED: the input is incomplete, or cannot be unpacked. Repeat the printed command"
 fi
+member=$(cat "$new/.member")
+own=$(grep -s '^[[:space:]]*ETCD_NAME=' etcd.conf | tail -n 1 | cut -d = -f 2- | tr -d "\"' \r")
+if [ -n "$own" ] && [ -n "$member" ] && [ "$own" != "$member" ]; then
+  fail "NOT COPIED: this host is $own, but the files are for $member." \
+    "Check the host's address, and ETCD_NAME there and in the folder"
+fi
 if [ -f "$new/.validity" ]; then
   read -r start end < "$new/.validity"
   if [ "$(date +%s)" -lt "$start" ] || [ "$(date +%s)" -ge "$end" ]; then
@@ -17,6 +23,9 @@ if [ -f "$new/.validity" ]; then
   fi
 fi
 if grep -qsvxFf "$new/ledger.txt" ledger.txt; then
+  grep -qxFf "$new/ledger.txt" ledger.txt ||
+    fail "NOT COPIED: this host and your folder have no certificate in common," \
+      "so it may belong to another cluster. Check --out and the host's address"
   fail "NOT COPIED: your folder is outdated. Stop here, and give its files to no client or proxy." \
     "Use its current copy. If that is lost, append /etc/etcd/ledger.txt of each host to ca/ledger.txt," \
     "run init again, and then rotate the CAs"

@@ -47,7 +47,34 @@ public sealed partial class InitSpec
 
         Directory.Delete(Root, recursive: true);
         Init("--member m1=a");
-        await AssertRefusedAsync(Pack("cas"), isOld, "outdated");
+        await AssertRefusedAsync(Pack("cas"), isOld, "another cluster");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Host_refuses_the_files_of_another_member(bool isOld)
+    {
+        Deploy();
+        Init("renew");
+        await File.AppendAllTextAsync(Path.Combine(Etc, "etcd.conf"), "\nETCD_NAME=m10\n");
+        await AssertRefusedAsync(Pack("keys"), isOld, "this host is m10");
+
+        await File.AppendAllTextAsync(Path.Combine(Etc, "etcd.conf"), " ETCD_NAME='m1'\r\n#ETCD_NAME=m2\n");
+        Assert.Empty(await InstallAsync(Pack("keys"), isOld));
+    }
+
+    [Theory]
+    [InlineData("keys", "peer-key.pem", "server-key.pem")]
+    [InlineData("keys", "peer.pem", "etcd.conf")]
+    [InlineData("cas", "ca.pem", "etcd.conf")]
+    [InlineData("lists", "revoked.crl", "etcd.conf")]
+    public void File_that_a_member_could_not_load_is_not_packed(string part, string file, string content)
+    {
+        Init("--member m1=a");
+        File.WriteAllText(Path.Combine(Root, "m1", file), Read($"m1/{content}"));
+
+        Assert.Contains(file, Assert.Throws<ConfigException>(() => Pack(part)).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -132,8 +159,10 @@ public sealed partial class InitSpec
         await File.WriteAllTextAsync(Path.Combine(_dir.Path, "b"), "a file here makes the stand-in for ssh fail");
 
         string output = await FollowAsync(Init("rotate issue --old-hosts"));
+        output += await FollowAsync(Init("rotate retire --old-hosts").Split("\n2. ")[0]);
 
         Assert.DoesNotContain("Every member has", output, StringComparison.Ordinal);
+        Assert.Contains("STOPPED", output, StringComparison.Ordinal);
         var copied = Directory.GetFiles(Path.Combine(_dir.Path, "a/etc")).Select(Path.GetFileName);
         Assert.Equal("ca.pem ledger.txt peer-ca.pem", string.Join(' ', copied.Order(StringComparer.Ordinal)));
     }

@@ -17,6 +17,7 @@ public sealed class InitTasksSpec
     [LongInlineData("returning")]
     [LongInlineData("dashboard")]
     [LongInlineData("members")]
+    [LongInlineData("needed")]
     [LongInlineData("unstarted")]
     [LongInlineData("standby")]
     [LongInlineData("loopback")]

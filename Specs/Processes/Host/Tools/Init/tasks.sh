@@ -300,9 +300,22 @@ members() {
   crash fd00::4
   rm -r cluster/m* hosts/fd00::4
   init replace 'm2=[fd00::4]' --member m1=db1.test --member 'mü=[fd00::3]'; follow 1 2 3 4 5
+  follow 1
+  etcdctl member list | grep -F 'm2, https://[fd00::4]:2380'
   init renew; follow 0
   retry etcdctl endpoint health
   at='https://[fd00::4]:2379' retry as cluster/admin get k | grep -x v
+}
+
+# The quorum needs the old member, so the cluster refuses its removal.
+needed() {
+  deploy_three
+  crash db1.test
+  cp hosts/fd00::3/etc/peer-revoked.crl before
+  init replace 'm2=[fd00::4]'
+  (retry() { "$@"; }; down=db1.test follow 1 2) || true
+  retry etcdctl member list | grep ', m2,'
+  cmp before hosts/fd00::3/etc/peer-revoked.crl
 }
 
 unstarted() {
