@@ -203,6 +203,23 @@ public sealed class MembershipSpec
         }
     }
 
+    [Theory]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    [InlineData(false, false, false)]
+    public void Reply_gets_a_commit_hint_only_if_it_rejects_a_candidate(bool campaigns, bool granted, bool hints)
+    {
+        var log = new LogRecovered(5, MemberId.None, null, [CoreMember.Entry(1, 5)], CommitIndex: 1);
+        PeerMessage[] replies =
+            [new PeerMessage.PreVoteReply(Second, Me, 5, granted), new PeerMessage.VoteReply(Second, Me, 5, granted)];
+        foreach (var reply in replies)
+        {
+            var member = new CoreMember(recovered: log).Applied(1);
+            (campaigns ? member.TimeOut() : member).Receive(reply);
+            Assert.Equal(hints, member.Sent<PeerMessage.EntryCommitted>().Any());
+        }
+    }
+
     [Fact]
     public void Promotion_of_a_lagging_voter_is_not_refused_as_that_of_a_learner()
     {

@@ -25,6 +25,40 @@ public sealed class PairGuardsSpec
         static s => s.Configuration = s.Configuration with { Voters = [Second, Third], Learners = [Me] });
 
     [Fact]
+    public void Record_that_was_read_before_a_restore_is_neither_claimed_nor_opened()
+    {
+        AssertEndsClaims(Doubt);
+        var state = LeaderThatRead(ArbiterRecord.Closed).State;
+        Assert.NotNull(PairRules.Open(state));
+
+        Doubt(state);
+
+        Assert.Null(PairRules.Open(state));
+
+        static void Doubt(RaftState s) => s.Pair.Doubted = new(s.Pair.Named);
+    }
+
+    [Fact]
+    public void Restore_casts_doubt_on_an_epoch_that_was_truncated()
+    {
+        var member = FollowerThatRead(OpenAt(1)).Receive(Append(1, 1, 1, 0, Epoch(2, new(RecordName, 2))));
+
+        member.Receive(Append(2, 1, 1, 0, Entry(2, 2))).Settle().LosePeer().Respond(null, restores: 1);
+
+        Assert.True(PairRules.IsRolledBack(member.State, OpenAt(2)));
+    }
+
+    [Fact]
+    public void Claim_of_another_record_grants_nothing()
+    {
+        var state = FollowerThatRead(OpenAt(1)).State;
+        var claim = PairRules.Claim(state)!;
+
+        Assert.True(PairRules.Grants(state, claim, claim.Next));
+        Assert.False(PairRules.Grants(state, claim with { Name = RecordName + 1 }, claim.Next));
+    }
+
+    [Fact]
     public void Claim_that_finds_no_record_grants_nothing() =>
         Assert.False(FollowerThatRead(OpenAt(1)).LosePeer().Respond(null).State.Pair.IsHolder);
 

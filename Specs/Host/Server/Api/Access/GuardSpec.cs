@@ -12,6 +12,7 @@ using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Observability.Audit;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Actors.Client;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -32,6 +33,7 @@ public sealed class GuardSpec : IDisposable
     private readonly List<UsersCheck?> _served = [];
 
     private LaggingNode _member = new();
+    private DeclaredUsers? _declared;
     private Action<UsersCheck> _write = static _ => { };
 
     public static TheoryData<bool> Guards => [true, false];
@@ -153,6 +155,32 @@ public sealed class GuardSpec : IDisposable
     }
 
     [Fact]
+    public async Task Member_with_an_auth_file_answers_only_open_early_routes_until_auth_is_enabled()
+    {
+        using var dir = new TempDir();
+        var path = Path.Combine(dir.Path, "users.json");
+        await File.WriteAllTextAsync(path, """{ "users": { "root": {} } }""");
+        var file = AuthFile.Read(path);
+        _member = new LaggingNode(hasAuth: false);
+        _declared = new DeclaredUsers(file, _member.Node, new Bcrypt(Bcrypt.CostMin), NullLogger.Instance);
+
+        await SendAsync(HttpRoutes.Health, caller: null, "GET");
+        await SendAsync(new("/early", Requirement.Delegated) { RespondsEarly = true }, caller: null, "GET");
+        Route[] guarded = [Rpcs.Put, Conditional, new("/s/M", Requirement.Root) { RespondsEarly = true }];
+        Task[] strangers = [.. guarded.Select(route => CallAsync(route, caller: null))];
+        Task[] allowed = [CallAsync(Rpcs.AuthStatus, caller: null), CallAsync(Conditional, Root)];
+        Assert.Equal(2, _served.Count);
+
+        _member.Apply(new AuthRequest.Enable());
+        file.IsApplied = true;
+        await _declared.ApplyAsync(CancellationToken.None);
+
+        await Task.WhenAll(allowed);
+        await Assert.AllAsync(strangers, static call => Assert.ThrowsAsync<GrpcStatusException>(() => call));
+        Assert.Equal([null, null, null, null], _served);
+    }
+
+    [Fact]
     public async Task Standby_without_the_users_of_its_source_takes_nobody_for_root()
     {
         _member = new LaggingNode(hasAuth: false);
@@ -256,7 +284,7 @@ public sealed class GuardSpec : IDisposable
 
     private async Task CallAsync(Route route, string? caller, ClientAccount? account = null)
     {
-        var guard = new RpcGuard(_member.Node, new MemberGate(_member.Node), Trail);
+        var guard = new RpcGuard(_member.Node, new MemberGate(_member.Node, _declared), Trail);
         var request = MemoryRequest.Of(caller);
         request.Set(account);
         var call = new GrpcCall(request);
@@ -276,7 +304,7 @@ public sealed class GuardSpec : IDisposable
         var (node, bcrypt) = (_member.Node, new Bcrypt(Bcrypt.CostMin));
         var login = new HttpLogin(node, bcrypt);
         var v2 = new V2Access(node, new V2AuthStore(node, bcrypt, TimeProvider.System), login, leavesKeysOpen: false);
-        var guard = new HttpGuard(new MemberGate(node), login, v2, Trail);
+        var guard = new HttpGuard(new MemberGate(node, _declared), login, v2, Trail);
         var call = new HttpCall(MemoryRequest.Of(caller, method, body));
         var handler = guard.Wrap(route, served => ServeAsync(served.UsersCheck));
         await handler(call).AsTask().WaitAsync(TimeSpan.FromSeconds(60));
@@ -285,7 +313,11 @@ public sealed class GuardSpec : IDisposable
 
     private ValueTask ServeAsync(UsersCheck? check)
     {
-        _served.Add(check);
+        lock (_served)
+        {
+            _served.Add(check);
+        }
+
         if (check is not null)
         {
             _write(check);
