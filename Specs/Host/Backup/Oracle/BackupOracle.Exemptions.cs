@@ -18,6 +18,8 @@ internal sealed partial class BackupOracle
     public const string CutOffExemption = "histories that refuse the time of a write that a cut-off follower uploaded";
     public const string FractionExemption = "histories in which a follower dates a write less than a second late";
     public const string EmptyUndoExemption = "histories in which an undo from a named foreign timeline writes nothing";
+    public const string ReleaseExemption = "histories in which a released stretch had the only old, intact base";
+    public const string LeftoverExemption = "histories in which the rest of a lost kept stretch passes for a leftover";
 
     /// <summary>In how many of a thousand histories each exemption may occur.</summary>
     public static readonly IReadOnlyDictionary<string, int> Ceilings = new Dictionary<string, int>
@@ -30,6 +32,8 @@ internal sealed partial class BackupOracle
         [CutOffExemption] = 10,
         [FractionExemption] = 10,
         [EmptyUndoExemption] = 10,
+        [ReleaseExemption] = 10,
+        [LeftoverExemption] = 10,
     };
 
     private readonly ConcurrentDictionary<string, bool> _exemptions = new();
@@ -120,6 +124,33 @@ internal sealed partial class BackupOracle
         var result = history.During([.. moments, moments.Min() - ClockMonitor.Resolution]).FindLast(isResult);
         var omitted = result?.Index + 1;
         return ExemptIf(omitted is { } index && HasEntries(_followerRuns, index, index), FractionExemption);
+    }
+
+    /// <summary>A kept stretch is cut off from the window, so its base restores nothing that is promised.</summary>
+    private bool IsInReleasedStretch(string directory, string run)
+    {
+        var isReleased = IsFollowedBy(ObjectNames.KeptSuffix) && IsFollowedBy(ObjectNames.ReleasedSuffix);
+        return ExemptIf(isReleased, ReleaseExemption);
+
+        bool IsFollowedBy(string marker) => _headers.Values.Any(later => later.Start.Index >= _headers[run].Start.Index
+            && rig.Target.Objects.ContainsKey(ObjectNames.OfRun(directory, later.Run, marker)));
+    }
+
+    /// <summary>
+    /// An original that comes back adds to a run that its copy has kept. Once that run's header and base are lost,
+    /// the additions restore nothing, and look exactly like those of a deposed leader to a deleted run.
+    /// </summary>
+    private bool HasOnlyRestOfKeptStretch(MemoryTarget target, BackupTimeline timeline)
+    {
+        var (history, oldest) = (HistoryOf(timeline), timeline.Slices[0].Run);
+        var foreign = UploadsIn(target, timeline.Directory).Where(one => !history.Has(_authors[one.Run][one.Index]));
+        var isAfterCut = oldest.Parent is { } parent && _prunedRuns.ContainsKey(parent.Run);
+        var restoresNothing = foreign.All(one => one.Index <= oldest.Start.Index
+            && Lacks(one.Run, ObjectNames.HeaderSuffix) && Lacks(one.Run, ObjectNames.BaseSuffix));
+        return ExemptIf(isAfterCut && restoresNothing, LeftoverExemption);
+
+        bool Lacks(string run, string suffix)
+            => !target.Objects.ContainsKey(ObjectNames.OfRun(timeline.Directory, run, suffix));
     }
 
     private bool HasEntries(ConcurrentDictionary<string, long> runs, long first, long last) => _uploads.Values.Any(

@@ -153,7 +153,7 @@ internal sealed partial class BackupOracle
             if (Chosen(catalog, null) == timeline || Chosen(catalog, directoryId) == timeline)
             {
                 Assert.True(
-                    HasOneHistory(target, timeline.Directory, end),
+                    HasOneHistory(target, timeline.Directory, end) || HasOnlyRestOfKeptStretch(target, timeline),
                     $"one of two histories passes for the directory's in the archive {how}");
             }
 
@@ -188,10 +188,13 @@ internal sealed partial class BackupOracle
 
     private bool HasOneHistory(MemoryTarget target, string directory, TrueState? end = null)
     {
-        var kept = _uploads.Where(upload => upload.Key.StartsWith(directory, StringComparison.Ordinal))
-            .Where(upload => target.Objects.ContainsKey(upload.Key) && !_prunedRuns.ContainsKey(upload.Value.Run))
-            .Select(static upload => upload.Value).ToArray();
+        var kept = UploadsIn(target, directory).ToArray();
         return Histories.Exists(history => (end is null || history.Has(end))
-            && kept.All(upload => history.Has(_authors[upload.Run][upload.Position.Index])));
+            && kept.All(upload => history.Has(_authors[upload.Run][upload.Index])));
     }
+
+    private IEnumerable<(string Run, long Index)> UploadsIn(MemoryTarget target, string directory) => _uploads
+        .Where(upload => upload.Key.StartsWith(directory, StringComparison.Ordinal))
+        .Where(upload => target.Objects.ContainsKey(upload.Key) && !_prunedRuns.ContainsKey(upload.Value.Run))
+        .Select(static upload => (upload.Value.Run, upload.Value.Position.Index));
 }

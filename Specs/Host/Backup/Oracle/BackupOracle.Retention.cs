@@ -15,7 +15,8 @@ internal sealed partial class BackupOracle
     private void NoteExpiry(string directory, string run, TimeSpan retention)
     {
         var others = rig.Target.Names(ObjectNames.Runs(directory)).Select(static name => ObjectNames.RunOf(name.Split('/')[2])!).Except(_prunedRuns.Keys.Append(run));
-        if (WasCorrupted && IntactBase(directory, run) is not null && !others.Any(other => Now - IntactBase(directory, other)?.Point.Time + Clocks.Spread >= retention))
+        if (WasCorrupted && IntactBase(directory, run) is not null && !others.Any(other => Now - IntactBase(directory, other)?.Point.Time + Clocks.Spread >= retention)
+            && !IsInReleasedStretch(directory, run))
         {
             _prunedLastBases.Enqueue(run);
         }

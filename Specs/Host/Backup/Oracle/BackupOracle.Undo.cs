@@ -41,10 +41,13 @@ internal sealed partial class BackupOracle
             ? history.States.FindAll(state => state.Revision == target.Revision)
             : history.During(moments);
         string[] right = [.. states.Select(WritesTo).Distinct()];
+
+        // The tool cannot tell a clone that ends at the cluster's revision with the same keys under the prefix.
+        var namesOtherHistory = named is not null && (isForeign || !Present.Has(EndOf(named)));
         Assert.True(
             right.Contains(undo.Writes)
                 || (moments is not null && IsEarlyByFraction(history, moments, past => WritesTo(past) == undo.Writes))
-                || ExemptIf(isForeign && named is not null && undo.Writes.Length == 0, EmptyUndoExemption),
+                || ExemptIf(namesOtherHistory && undo.Writes.Length == 0, EmptyUndoExemption),
             $"{story}; right is [{string.Join("] or [", right)}]");
 
         string WritesTo(TrueState past) => UndoAttempt.WritesBetween(live, past, prefix);
