@@ -54,8 +54,19 @@ internal sealed class Supervisor(EtcdCluster cluster)
     {
         _victims = [];
         cluster.Heal();
-        await UntilAsync("all instances to be up", () => cluster.Instances.All(instance => CountUp(instance) == cluster.Instances.Count));
+        await UntilAsync("all instances to be up", AreAllUp);
         await UntilAsync("all instances to read", async () => (await Task.WhenAll(cluster.Instances.Select(ReadReportAsync))).All(static report => report is not null));
+    }
+
+    /// <summary>
+    /// Compares identities, because a killed instance is listed as up for some seconds. Its successor would otherwise
+    /// meet the next fault while it joins, and never be up if that fault hits the only instance that knows it.
+    /// </summary>
+    public bool AreAllUp()
+    {
+        var running = cluster.Instances.Where(static instance => instance.IsRunning)
+            .Select(static instance => Cluster.Get(instance.System).SelfUniqueAddress).ToHashSet();
+        return running.Count == cluster.Instances.Count && cluster.Instances.Select(UpAt).All(running.SetEquals);
     }
 
     /// <summary>Waits for a report that was begun after this call, which takes a singleton and a response from every show.</summary>
@@ -119,17 +130,35 @@ internal sealed class Supervisor(EtcdCluster cluster)
             await Task.Delay(Pause);
         }
 
-        var views = cluster.Instances.Select(static instance => $"{instance} sees {CountUp(instance)} up");
-        throw new TimeoutException($"waited {Timeout} for {what}; {string.Join(", ", views)}", failure);
+        var views = cluster.Instances.Select(ViewOf);
+        throw new TimeoutException($"waited {Timeout} for {what}\n{string.Join('\n', views)}", failure);
     }
 
     private static Report Parse(EtcdEntry entry) => JsonSerializer.Deserialize<Report>(entry.ToString())!;
 
     private static Task<EtcdEntry?> ReadReportAsync(EtcdMember instance) => instance.Etcd.GetAsync(Reporter.Key);
 
-    private static int CountUp(EtcdMember instance) => instance.IsRunning && Cluster.Get(instance.System).State is var state
-        ? state.Members.Except(state.Unreachable).Count(static member => member.Status == MemberStatus.Up)
-        : 0;
+    private static int CountUp(EtcdMember instance) => UpAt(instance).Count();
+
+    private static IEnumerable<UniqueAddress> UpAt(EtcdMember instance)
+        => instance.IsRunning && Cluster.Get(instance.System).State is var state
+            ? state.Members.Except(state.Unreachable)
+                .Where(static member => member.Status == MemberStatus.Up).Select(static member => member.UniqueAddress)
+            : [];
+
+    private static string ViewOf(EtcdMember instance)
+    {
+        if (!instance.IsRunning)
+        {
+            return $"{instance} is not running";
+        }
+
+        var akka = Cluster.Get(instance.System);
+        var state = akka.State;
+        var members = state.Members.Select(member =>
+            $"{member.Address.Port} {member.Status}{(state.Unreachable.Contains(member) ? " (unreachable)" : "")}");
+        return $"{instance} at port {akka.SelfAddress.Port} sees [{string.Join(", ", members)}]";
+    }
 
     private async Task<EtcdEntry?> NextReportAsync(Func<bool> giveUp)
     {
