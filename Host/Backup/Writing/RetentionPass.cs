@@ -160,14 +160,14 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         var now = context.Feed.Times.NowWithoutStepsOf(retention);
         var bases = own.Slices.Where(slice => slice.HasBase && slice.Run.Start.Index <= newest.Point.Index
             && ObjectNames.SequenceOf(slice.Run.Run) <= ObjectNames.SequenceOf(newest.Run));
-        var old = bases.Where(slice => now - slice.Run.Start.Time >= retention && !NeedsEarlierStep(own, slice.Run));
+        var old = bases.Where(slice => now - slice.Run.Start.Time >= retention);
         return NewestIntactAsync(own, old, check, cancellation);
     }
 
     private async Task<RunHeader?> NewestIntactAsync(
         BackupTimeline own, IEnumerable<RunSlice> bases, TimelineCheck check, CancellationToken cancellation)
     {
-        foreach (var slice in bases.Reverse())
+        foreach (var slice in bases.Where(slice => !NeedsEarlierStep(own, slice.Run)).Reverse())
         {
             if (await check.CheckBaseAsync(slice.Run.Run, cancellation).ConfigureAwait(false) is null
                 && await CanReplaceAsync(slice.Run.Run, own.Bases[0].Run, check, cancellation).ConfigureAwait(false))

@@ -124,6 +124,12 @@ internal sealed partial class BackupOracle(BackupRig rig, Random random, Action<
         await CheckBrokenDownloadsAsync(only, new RestoreTarget(Time: time), new() { [header] = int.MaxValue });
     }
 
+    public async Task CheckTimeBeforeColdStartAsync(DateTimeOffset time)
+    {
+        var start = Assert.Single((await BackupCatalog.ReadAsync(rig.Archive, default)).ColdStarts);
+        await CheckTimeAsync(start.TimelineBefore(), time, isOnly: true);
+    }
+
     private async Task<BackupTimeline[]> TimelinesAsync() =>
         [.. (await BackupCatalog.ReadAsync(rig.Archive, default)).Timelines.OrderBy(static timeline => (timeline.End.Index, timeline.End.Position.Term))];
 

@@ -18,6 +18,23 @@ internal sealed partial class GeneratedHistory
         }
     }
 
+    public async Task StepBackRestartAndExpireAsync()
+    {
+        // Archived times never decrease, so only a step into an idle period gives later writes the repeated times.
+        await PutEachAsync(10 * Second, times: 3);
+        await TickAsync(5 * Minute);
+        var (at, by) = (Now, Step(_rig.Members, -4 * Minute));
+        await ArchiveStepAsync(at, by, writes: 1);
+        await PutEachAsync(10 * Second, times: 11);
+        await PutEachAsync(3 * Second, times: 2);
+        await RestartAllAsync(key: null);
+        await PutEachAsync(10 * Second, times: 30);
+        for (var time = at - Second; time > at + by; time -= 2 * Second)
+        {
+            await _oracle.CheckTimeBeforeColdStartAsync(time);
+        }
+    }
+
     public async Task StepForwardAndRestartAsync()
     {
         await PutEachAsync(Second, times: 3);

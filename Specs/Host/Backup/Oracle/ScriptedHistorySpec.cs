@@ -12,6 +12,10 @@ public sealed class ScriptedHistorySpec
         RunAsync(static history => history.StepBackAndExpireAsync(), retentionSeconds: 60);
 
     [Fact]
+    public Task Time_that_was_shown_twice_stays_uncertain_in_a_kept_stretch() =>
+        RunAsync(static history => history.StepBackRestartAndExpireAsync(), retentionSeconds: 60);
+
+    [Fact]
     public Task Step_forward_before_the_restart_of_an_idle_member_may_pass_for_a_pause() =>
         RunAsync(static history => history.StepForwardAndRestartAsync(), BackupOracle.StepExemption);
 
