@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
@@ -113,7 +114,7 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
           journal {
             plugin = "akka.persistence.journal.etcd-wal"
             etcd-wal {
-              directory = "{{Path.Combine(directory, "wal").Replace('\\', '/')}}"
+              directory = {{JsonSerializer.Serialize(Path.Combine(directory, "wal"))}}
               segment-bytes = 4096
               cluster-id = "c1"
               member-id = "a1"
@@ -121,7 +122,7 @@ internal sealed class JournalHarness : IObserver<object>, IWalObserver, IDisposa
           }
           snapshot-store {
             plugin = "akka.persistence.snapshot-store.etcd-snap"
-            etcd-snap.directory = "{{Path.Combine(directory, "snap").Replace('\\', '/')}}"
+            etcd-snap.directory = {{JsonSerializer.Serialize(Path.Combine(directory, "snap"))}}
           }
         }
         akka.actor {
