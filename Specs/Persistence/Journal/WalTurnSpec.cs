@@ -16,7 +16,9 @@ public sealed class WalTurnSpec
     [InlineData(false)]
     public async Task Append_of_a_turn_is_written_on_its_thread_where_that_may_wait(bool mayWait)
     {
-        using WalWriter wal = Open(mayWait);
+        var threads = new WithoutFirstWriter(new WalThreads(() => mayWait));
+        using WalWriter wal = WalHarness.Open(WalHarness.Options(_files) with { Threads = threads });
+        _files.Before = Note;
         int thread = 0;
         await InTurn(() =>
         {
@@ -24,7 +26,7 @@ public sealed class WalTurnSpec
             return wal.Append("a");
         });
 
-        Assert.Equal(mayWait, _flushedBy[^1] == thread);
+        Assert.Equal(mayWait, _flushedBy[0] == thread);
     }
 
     [Fact]
@@ -102,5 +104,25 @@ public sealed class WalTurnSpec
         {
             _flushedBy.Add(Environment.CurrentManagedThreadId);
         }
+    }
+
+    /// <summary>The thread that a log starts when it opens would take an append that comes before it is idle.</summary>
+    private sealed class WithoutFirstWriter(WalThreads threads) : IWalThreads
+    {
+        private int _starts;
+
+        public int IdleMax => threads.IdleMax;
+
+        public void StartWriter(Func<bool> turn)
+        {
+            if (Interlocked.Increment(ref _starts) > 1)
+            {
+                threads.StartWriter(turn);
+            }
+        }
+
+        public bool TryWriteNext(IRunnable turn) => threads.TryWriteNext(turn);
+
+        public Task Run(Action work) => threads.Run(work);
     }
 }
