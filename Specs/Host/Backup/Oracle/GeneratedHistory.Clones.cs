@@ -41,6 +41,9 @@ internal sealed partial class GeneratedHistory
         clone.Committed = () => history.States.Add(TrueState.Of(clone.Leader.Store.Applier, clone.Leader.Position, Now, Now));
         clone.Committed();
         Note($"clone {_clones.Count} starts with a retention of {clone.Retention}");
+
+        // It knows as little of an unarchived step of the clock as a member that has restarted.
+        _oracle.NoteStop();
         _clones.Add(clone);
         for (var round = _random.Next(8); round > 0; round--)
         {
