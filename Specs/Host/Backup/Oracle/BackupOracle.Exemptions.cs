@@ -118,7 +118,7 @@ internal sealed partial class BackupOracle
         return ExemptIf(HasEntries(_cutOffRuns, then.Index, next.Index), CutOffExemption);
     }
 
-    /// <summary>The archive drops the fraction of a second in a lag, which only a follower has here.</summary>
+    /// <summary>The archive drops a lag of less than a second, which only a follower has here.</summary>
     private bool IsEarlyByFraction(TrueHistory history, DateTimeOffset[] moments, Predicate<TrueState> isResult)
     {
         var result = history.During([.. moments, moments.Min() - ClockMonitor.Resolution]).FindLast(isResult);
@@ -129,11 +129,12 @@ internal sealed partial class BackupOracle
     /// <summary>A kept stretch is cut off from the window, so its base restores nothing that is promised.</summary>
     private bool IsInReleasedStretch(string directory, string run)
     {
-        var isReleased = IsFollowedBy(ObjectNames.KeptSuffix) && IsFollowedBy(ObjectNames.ReleasedSuffix);
+        var isReleased = EndOfKeptStretchWith(run) is { } end
+            && Lineage(end).TakeWhile(one => one == end || !_keptRuns.ContainsKey(one)).Any(IsReleased);
         return ExemptIf(isReleased, ReleaseExemption);
 
-        bool IsFollowedBy(string marker) => _headers.Values.Any(later => later.Start.Index >= _headers[run].Start.Index
-            && rig.Target.Objects.ContainsKey(ObjectNames.OfRun(directory, later.Run, marker)));
+        bool IsReleased(string start)
+            => rig.Target.Objects.ContainsKey(ObjectNames.OfRun(directory, start, ObjectNames.ReleasedSuffix));
     }
 
     /// <summary>
@@ -147,7 +148,8 @@ internal sealed partial class BackupOracle
         var isAfterCut = oldest.Parent is { } parent && _prunedRuns.ContainsKey(parent.Run);
         var restoresNothing = foreign.All(one => one.Index <= oldest.Start.Index
             && Lacks(one.Run, ObjectNames.HeaderSuffix) && Lacks(one.Run, ObjectNames.BaseSuffix));
-        return ExemptIf(isAfterCut && restoresNothing, LeftoverExemption);
+        var wasKept = foreign.All(one => EndOfKeptStretchWith(one.Run) is not null);
+        return ExemptIf(isAfterCut && wasKept && restoresNothing, LeftoverExemption);
 
         bool Lacks(string run, string suffix)
             => !target.Objects.ContainsKey(ObjectNames.OfRun(timeline.Directory, run, suffix));

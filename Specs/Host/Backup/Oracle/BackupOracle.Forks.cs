@@ -53,6 +53,7 @@ internal sealed partial class BackupOracle
         }
         else if (name.EndsWith(ObjectNames.KeptSuffix, StringComparison.Ordinal))
         {
+            _keptRuns[run] = true;
             count(cluster == rig ? "stretches kept by the cluster" : "stretches kept by a clone");
         }
         else if (name.EndsWith(ObjectNames.HeaderSuffix, StringComparison.Ordinal))

@@ -12,13 +12,39 @@ internal sealed partial class BackupOracle
 {
     private readonly ConcurrentQueue<string> _prunedLastBases = new();
 
+    /// <summary>The runs that retention has ever marked as the end of a kept stretch.</summary>
+    private readonly ConcurrentDictionary<string, bool> _keptRuns = new();
+
     private void NoteExpiry(string directory, string run, TimeSpan retention)
     {
         var others = rig.Target.Names(ObjectNames.Runs(directory)).Select(static name => ObjectNames.RunOf(name.Split('/')[2])!).Except(_prunedRuns.Keys.Append(run));
-        if (WasCorrupted && IntactBase(directory, run) is not null && !others.Any(other => Now - IntactBase(directory, other)?.Point.Time + Clocks.Spread >= retention)
+        if (WasCorrupted && IntactBase(directory, run) is not null && !others.Any(PrecedesWindow)
             && !IsInReleasedStretch(directory, run))
         {
             _prunedLastBases.Enqueue(run);
+        }
+
+        bool PrecedesWindow(string other) => EndOfKeptStretchWith(other) is null
+            && Now - IntactBase(directory, other)?.Point.Time + Clocks.Spread >= retention;
+    }
+
+    /// <summary>The last run of the cut-off stretch that a run lies in or branches from, if any.</summary>
+    private string? EndOfKeptStretchWith(string run)
+    {
+        return _keptRuns.Keys.FirstOrDefault(end => IsCutOff(end) && Attached(end).Intersect(Attached(run)).Any());
+
+        bool IsCutOff(string end)
+            => _headers.Values.Any(next => next.Parent?.Run == end && _prunedRuns.ContainsKey(next.Run));
+
+        IEnumerable<string> Attached(string last) => Lineage(last).TakeWhile(one => !_prunedRuns.ContainsKey(one));
+    }
+
+    /// <summary>A run, and then its ancestors.</summary>
+    private IEnumerable<string> Lineage(string run)
+    {
+        for (var next = run; next is not null; next = _headers.GetValueOrDefault(next)?.Parent?.Run)
+        {
+            yield return next;
         }
     }
 
