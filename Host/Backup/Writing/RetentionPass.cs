@@ -55,9 +55,9 @@ internal sealed class RetentionPass(BackupContext context, string directory)
         var released = Array.FindAll(found.Kept, stretch => found.ColdStartsIn(stretch).Length == 0);
 
         // These markers come first. Without one, a stretch that is cut off looks like a fork.
-        foreach (var at in expiring.Where(at => at > 0 && !expiring.Contains(at - 1)))
+        var cuts = expiring.Where(at => at > 0 && !expiring.Contains(at - 1));
+        foreach (var last in cuts.Select(at => own.Slices[at - 1].Run.Run).Where(run => !tree.EndsKeptStretch(run)))
         {
-            var last = own.Slices[at - 1].Run.Run;
             await _archive.MarkAsync(directory, last, ObjectNames.KeptSuffix, cancellation).ConfigureAwait(false);
         }
 

@@ -227,6 +227,26 @@ public sealed class ColdStartRetentionSpec
         Assert.Equal(original.Leader.Position.Revision, report.GetProperty("sourceRevision").GetInt64());
     }
 
+    [Fact]
+    public async Task Marker_of_a_kept_stretch_after_an_interrupted_pass_is_not_stored_again()
+    {
+        var original = await RunningAsync(Hour);
+        var copy = original.Clone();
+        var target = copy.Target;
+        target.Before = (_, name) => IsCut(name) ? throw MemoryTarget.Failure() : Task.CompletedTask;
+        await ChurnAsync(copy, hours: 4);
+
+        target.Before = (_, _) => Task.CompletedTask;
+        await ChurnAsync(copy, hours: 2);
+
+        Assert.Equal(1, target.Count("PUT", ObjectNames.KeptSuffix));
+        await AssertKeptAsync(original);
+        await AssertWindowAsync(copy);
+
+        bool IsCut(string name) => name.EndsWith(ObjectNames.PrunedSuffix, StringComparison.Ordinal)
+            && target.Names(ObjectNames.KeptSuffix).Length > 0;
+    }
+
     private static Task<BackupCatalog> CatalogAsync(BackupRig rig) => BackupCatalog.ReadAsync(rig.Archive, default);
 
     private static async Task AssertKeptAsync(BackupRig original)
