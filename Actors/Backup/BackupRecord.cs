@@ -24,7 +24,7 @@ internal static class BackupRecord
 
     public static void Write(Span<byte> record, LogEntry entry, in BackupPoint point, bool isWrite, TimeSpan? lag)
     {
-        var lagCode = lag is { } known ? (int)Math.Clamp((known.Ticks / TimeSpan.TicksPerSecond) + 1, 1, UnknownLag) : UnknownLag;
+        var lagCode = lag is { } known ? (int)Math.Min(SecondsOf(known) + 1, UnknownLag) : UnknownLag;
         BinaryPrimitives.WriteInt32LittleEndian(record, entry.Data.Length);
         record[KindOffset] = (byte)entry.Kind;
         record[FlagsOffset] = (byte)((lagCode << 1) | (isWrite ? WriteFlag : 0));
@@ -68,4 +68,7 @@ internal static class BackupRecord
     /// <summary>The entry's data is a slice of the input.</summary>
     public static LogEntry EntryOf(ReadOnlyMemory<byte> record, in BackupPosition position) =>
         new(position.Index, position.Term, (EntryKind)record.Span[KindOffset], record[HeaderSize..LengthOf(record.Span)]);
+
+    // Every entry is applied a moment after its commit. Rounding that up would refuse every time of a busy cluster.
+    private static double SecondsOf(TimeSpan lag) => lag.TotalSeconds < 1 ? 0 : Math.Ceiling(lag.TotalSeconds);
 }
