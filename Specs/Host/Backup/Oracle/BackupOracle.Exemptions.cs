@@ -130,8 +130,12 @@ internal sealed partial class BackupOracle
     private bool IsInReleasedStretch(string directory, string run)
     {
         var isReleased = EndOfKeptStretchWith(run) is { } end
-            && Lineage(end).TakeWhile(one => one == end || !_keptRuns.ContainsKey(one)).Any(IsReleased);
+            && Lineage(end).TakeWhile(one => one == end || !_keptRuns.ContainsKey(one)).Any(IsReleased)
+            && Lineage(end).Except(Lineage(run)).Where(IsColdStart).All(IsReleased);
         return ExemptIf(isReleased, ReleaseExemption);
+
+        bool IsColdStart(string start) => _headers[start].ColdStartTerm is not null
+            && Read(ObjectNames.OfRun(directory, start, ObjectNames.HeaderSuffix)) is not null;
 
         bool IsReleased(string start)
             => rig.Target.Objects.ContainsKey(ObjectNames.OfRun(directory, start, ObjectNames.ReleasedSuffix));
