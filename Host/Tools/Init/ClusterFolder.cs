@@ -88,6 +88,12 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         }
 
         revocation.List(holder);
+        var former = new MemberFolder(root, member.Name).KeyHolder;
+        if (former is { IsMember: true } && Domain.Members.All(one => one.Name != former.Name))
+        {
+            revocation.List(former);
+        }
+
         Array.ForEach(lost, AddMember);
         WriteJoiner(member, MemberFolder.In(root).OrderBy(one => one.Name != member.Name).FirstOrDefault());
     }

@@ -90,5 +90,8 @@ internal static class HostCommands
     }
 
     private static string Copy(MemberFolder member, string parts)
-        => $"actor-etcd init pack {Quote(member.Location)} {parts} | ssh root@{member.Member.Host} {Install}";
+    {
+        var host = member.Member.Host;
+        return $"actor-etcd init pack {Quote(member.Location)} {host} {parts} | ssh root@{host} {Install}";
+    }
 }

@@ -7,6 +7,7 @@ internal sealed class NextSteps(string root)
     private const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
     private const string NameColumn = "$3";
     private const string PeerUrlColumn = "$4";
+    private const string IfRemoved = "${removed:?finish step 1} && ";
     private const string MarkFormed = "/^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
 
     // A host with data would lose its keys and stay a cluster of its own.
@@ -71,17 +72,19 @@ internal sealed class NextSteps(string root)
         Renewals, revocations and rotations now cover both clusters. To change its members, give --out {Quoted()}.
         """;
 
-    public string AfterMember(PlannedMember member) => Numbered(JoinSteps(member));
+    public string AfterMember(PlannedMember member) => Numbered(JoinSteps(member, guard: HostCommands.IfCurrent));
 
     public string AfterReplacement(PlannedMember member, TrustDomain domain, string formerUrl)
     {
         // Revoking a voter whose removal was refused would cost the quorum at the next restart.
         var others = domain.Members.Where(one => one.Name != member.Name);
         var steps = new CertificateSteps(domain);
-        return Numbered([
+        var warning = $"The folder now revokes the old {member.Name}, and the steps of other tasks would copy that. "
+            + "So finish these first.\n\n";
+        return warning + Numbered([
             RemoveStep(member, formerUrl),
-            CertificateSteps.ListsStep(others, guard: "${removed:?finish step 1} && "),
-            .. JoinSteps(member),
+            CertificateSteps.ListsStep(others, guard: IfRemoved),
+            .. JoinSteps(member, guard: IfRemoved + HostCommands.IfCurrent),
             steps.RestartStep("If the old machine's keys may have leaked, restart the members."),
             steps.ProxyStep(),
         ]) + CertificateSteps.OldReleaseNote;
@@ -135,7 +138,7 @@ internal sealed class NextSteps(string root)
         var hasStarted = Is(NameColumn, member.Name) + (hasMoved ? $" && {PeerUrlColumn} != \"{member.PeerUrl}\"" : "");
         var neverStarted = $"{Is(NameColumn, "")} && {Is(PeerUrlColumn, formerUrl)}";
         var findOld = $"old={IdOf($"{hasStarted} ||\n      {neverStarted}", "echo \"$members\"")}";
-        var spareNew = $"ssh root@{member.Host} cat /etc/etcd/peer.pem < /dev/null 2>&1 | "
+        var spareNew = $"ssh root@{member.Host} cat /etc/etcd/peer.pem < /dev/null 2> /dev/null | "
             + $"cmp -s - {Quoted(member.Name, "peer.pem")} && old=";
         return $"""
             Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
@@ -148,15 +151,15 @@ internal sealed class NextSteps(string root)
             """;
     }
 
-    private string[] JoinSteps(PlannedMember member) =>
+    private string[] JoinSteps(PlannedMember member, string guard) =>
     [
         $"""
         Install the package on {member.Host}. Then add the member, copy its folder and start it:
             {AsRoot}
             {CheckFolder(member, root)}
-            {HostCommands.IfCurrent}etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
+            {guard}etcdctl member add {member.Name} --learner --peer-urls '{member.PeerUrl}'
             {DefineStart}
-            {HostCommands.IfCurrent}{Start(member)}
+            {guard}{Start(member)}
         """,
         $"""
         Make it a voter. Repeat this until it has caught up, and you see "promoted in cluster":

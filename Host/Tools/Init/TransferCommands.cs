@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Tools.Init;
 internal static class TransferCommands
 {
     public const string Usage = """
-          actor-etcd init pack DIR/MEMBER PARTS | ssh root@HOST actor-etcd init install
+          actor-etcd init pack DIR/MEMBER HOST PARTS | ssh root@HOST actor-etcd init install
               Update a running host, unless the folder is outdated. PARTS lists cas, keys, lists, revocations or ledger.
               install also takes --config-dir (/etc/etcd), and the --user (etcd) whose group may read the files.
           actor-etcd init script
@@ -24,8 +24,8 @@ internal static class TransferCommands
     {
         switch (arguments)
         {
-            case ["pack", var folder, var parts] when Console.IsOutputRedirected:
-                Pack(folder, parts);
+            case ["pack", var folder, var host, var parts] when Console.IsOutputRedirected:
+                Pack(MemberFolder.At(folder), host, parts);
                 break;
             case ["install", .. var rest] when Console.IsInputRedirected:
                 Install(rest);
@@ -45,12 +45,19 @@ internal static class TransferCommands
     }
 
     private static ConfigException Misuse()
-        => new("use 'actor-etcd init pack DIR/MEMBER PARTS | ssh root@HOST actor-etcd init install'; see --help");
+        => new("use 'actor-etcd init pack DIR/MEMBER HOST PARTS | ssh root@HOST actor-etcd init install'; see --help");
 
-    private static void Pack(string folder, string parts)
+    private static void Pack(MemberFolder folder, string host, string parts)
     {
+        // A command that was printed before 'init replace' would give the revoked machine its successor's keys.
+        if (!host.Equals(folder.Member.Host, StringComparison.OrdinalIgnoreCase))
+        {
+            throw new ConfigException($"NOT COPIED: {folder.Location} is for {folder.Member.Host}, not {host}. "
+                + "If the member has moved since this command was printed, run init again for current commands");
+        }
+
         using var output = Console.OpenStandardOutput();
-        HostUpdate.Of(MemberFolder.At(folder), parts.Split(',')).Write(output);
+        HostUpdate.Of(folder, parts.Split(',')).Write(output);
     }
 
     private static void Install(string[] arguments)

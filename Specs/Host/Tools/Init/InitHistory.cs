@@ -62,7 +62,7 @@ internal sealed partial class InitHistory(string home, int seed)
         return (counts.Sum(static one => one.Refused), counts.Sum(static one => one.Admitted));
     }
 
-    [GeneratedRegex(@"(-C|init pack) '?(?<folder>[^'\n]+?)'? (-cf - )?(?<parts>\S+) \| ssh root@(?<host>\S+)")]
+    [GeneratedRegex(@"(-C|init pack) '?(?<folder>[^'\n]+?)'? (-cf -|\S+) (?<parts>\S+) \| ssh root@(?<host>\S+)")]
     private static partial Regex PrintedCopy();
 
     [GeneratedRegex(@"\(for parts in (?<rounds>[^;]+); do(?<body>.+?)done;", RegexOptions.Singleline)]

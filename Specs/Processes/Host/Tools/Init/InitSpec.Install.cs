@@ -167,6 +167,50 @@ public sealed partial class InitSpec
         Assert.Equal("ca.pem ledger.txt peer-ca.pem", string.Join(' ', copied.Order(StringComparer.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("renew")]
+    [InlineData("revoke member m1")]
+    [InlineData("rotate issue")]
+    public async Task Steps_from_before_a_replacement_send_nothing_to_the_former_host(string task)
+    {
+        Init("--member m1=a");
+        Init("rotate trust");
+        string steps = Init($"{task} --old-hosts").Split("\n2. ")[0];
+        Init("replace m1=b");
+
+        string output = await FollowAsync($"    exec 2>&1\n{steps}");
+
+        Assert.Empty(Directory.GetFiles(Path.Combine(_dir.Path, "a/etc")));
+        Assert.Contains("is for b, not a", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Renamed_member_that_is_replaced_loses_the_keys_of_its_former_name()
+    {
+        var keys = RenameMember();
+        Init("replace new=c");
+
+        var ledger = new TrustDomain(Root, DateTimeOffset.UtcNow, days: 1).Ledger;
+        Assert.True(ledger.IsRevoked(keys));
+        Assert.False(ledger.IsRevoked(CertificateFile.Read(keys.Location)));
+    }
+
+    [Fact]
+    public void Renamed_member_whose_former_name_is_revoked_gets_new_keys()
+    {
+        RenameMember();
+
+        Assert.Contains("keys,revocations | ssh root@b", Init("revoke member old"), StringComparison.Ordinal);
+    }
+
+    private CertificateFile RenameMember()
+    {
+        Init("--member m1=a --member old=b");
+        Directory.Move(Path.Combine(Root, "old"), Path.Combine(Root, "new"));
+        new MemberFolder(Root, "new").Set("NAME", "new");
+        return CertificateFile.Read(Path.Combine(Root, "new/peer.pem"));
+    }
+
     private Dictionary<string, string> Deploy()
     {
         Init("--member m1=a", daysAgo: 500);

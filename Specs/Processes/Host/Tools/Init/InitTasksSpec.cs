@@ -18,6 +18,7 @@ public sealed class InitTasksSpec
     [LongInlineData("dashboard")]
     [LongInlineData("members")]
     [LongInlineData("needed")]
+    [LongInlineData("gone")]
     [LongInlineData("unstarted")]
     [LongInlineData("standby")]
     [LongInlineData("loopback")]

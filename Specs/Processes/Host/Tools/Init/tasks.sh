@@ -28,6 +28,7 @@ done
 ssh() {
   local address
   [[ " ${down:-} " != *" ${1#root@} "* ]] || return 255
+  echo "Welcome to ${1#root@}" >&2
   address=$(awk -v host="${1#root@}" '$2 == host { host = $1 } END { print host }' /etc/hosts)
   nsenter --net="/run/netns/$address" "$stand_ins/ssh" "$@"
 }
@@ -290,11 +291,12 @@ members() {
 
   cp cluster/m2/* stolen
   crash db_2
+  (cd hosts/db1.test/etc && mv etcd.conf linked.conf && ln -s linked.conf etcd.conf)
   init replace 'm2=[fd00::4]'; follow 1 2 3 4 5
   at='https://[fd00::4]:2379' retry as cluster/admin get k | grep -x v
   follow 1
   etcdctl member list | grep -F 'm2, https://[fd00::4]:2380'
-  grep -F 'm2=https://[fd00::4]:2380' hosts/db1.test/etc/etcd.conf
+  grep -F 'm2=https://[fd00::4]:2380' hosts/db1.test/etc/linked.conf
   if as_peer stolen; then return 1; fi
 
   crash fd00::4
@@ -314,8 +316,26 @@ needed() {
   cp hosts/fd00::3/etc/peer-revoked.crl before
   init replace 'm2=[fd00::4]'
   (retry() { "$@"; }; down=db1.test follow 1 2) || true
+  (retry() { "$@"; }; down=db1.test follow 1 3) || true
+  if etcdctl member list | grep -F fd00::4; then return 1; fi
   retry etcdctl member list | grep ', m2,'
   cmp before hosts/fd00::3/etc/peer-revoked.crl
+}
+
+# A host is lost for good during a rotation, and the operator goes on to the last phase all the same.
+gone() {
+  deploy_three
+  init rotate trust; follow 1
+  crash db_2
+  for phase in issue retire; do
+    init rotate $phase
+    if down=db_2 follow 1; then return 1; fi
+  done
+  mv cluster/m2 lost
+  init rotate retire; follow 1
+  init replace 'm2=[fd00::4]'; follow 1 2 3 4 5 6
+  retry etcdctl endpoint health
+  if as_peer lost; then return 1; fi
 }
 
 unstarted() {
