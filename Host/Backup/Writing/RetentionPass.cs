@@ -20,7 +20,7 @@ internal sealed class RetentionPass(BackupContext context, string directory)
     private readonly BackupArchive _archive = context.Archive;
     private readonly Deleter _deleter = new(context.Archive);
 
-    /// <param name="head">The uploader's newest run.</param>
+    /// <param name="head">The uploader's newest run, or the one that it continues if it has stored none yet.</param>
     /// <param name="newest">The base that its next base builds on.</param>
     public async Task<RetentionHold?> RunAsync(RunHeader head, RunLink newest, CancellationToken cancellation)
     {
@@ -42,7 +42,7 @@ internal sealed class RetentionPass(BackupContext context, string directory)
 
         var check = new TimelineCheck(_archive, directory, pieces, readsAll: false, bytesRead: null);
         var starts = found.HasOneHistory ? found.ColdStartsIn(own) : [];
-        var retention = RetentionWith(starts);
+        var retention = RetentionWith(starts, head);
         var kept = await OldestNeededAsync(own, newest, retention, check, cancellation).ConfigureAwait(false);
         if (!found.HasOneHistory)
         {
@@ -77,7 +77,7 @@ internal sealed class RetentionPass(BackupContext context, string directory)
             context.Log(LogLevel.InfoLevel, $"backup: retention deletes the revisions before {kept.Start.Revision}");
         }
 
-        if (retention > context.Retention)
+        if (retention > context.Retention && starts.Length > 0)
         {
             context.Log(
                 LogLevel.InfoLevel,
@@ -127,8 +127,10 @@ internal sealed class RetentionPass(BackupContext context, string directory)
     }
 
     // A staging copy that keeps one hour would otherwise delete the week that its original was promised.
-    private TimeSpan RetentionWith(ColdStart[] starts) => starts
+    // Until the copy has stored a header, no cold start is on record, and the head is still the original's.
+    private TimeSpan RetentionWith(ColdStart[] starts, RunHeader head) => starts
         .Select(static start => start.Previous.Retention)
+        .Append(head.Retention)
         .Select(static recorded => recorded == TimeSpan.Zero ? TimeSpan.MaxValue : recorded)
         .Append(context.Retention)
         .Max();

@@ -56,6 +56,25 @@ public sealed class ColdStartRetentionSpec
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(24)]
+    public async Task Copy_that_cannot_store_its_first_header_honours_the_retention_of_the_original(int hours)
+    {
+        var original = await RunningAsync(hours * Hour);
+        var oldest = (await original.TimelineAsync()).Ranges[0].First;
+        var copy = original.Clone(Hour);
+        copy.Target.Before = (verb, name) =>
+            verb == "PUT" && name.EndsWith(ObjectNames.HeaderSuffix, StringComparison.Ordinal)
+                ? throw MemoryTarget.Failure()
+                : Task.CompletedTask;
+
+        await ChurnAsync(copy, hours: 2);
+
+        Assert.Equal(oldest, (await copy.TimelineAsync()).Ranges[0].First);
+        Assert.False(copy.Leader.HasLogged("etcdutl backup release"));
+    }
+
+    [Theory]
     [InlineData(null, 1, 2, 7, false)]
     [InlineData(null, 1, 1, 700, true)]
     [InlineData(null, 1, 3, 0, true)]

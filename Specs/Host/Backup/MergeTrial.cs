@@ -82,7 +82,10 @@ internal sealed class MergeTrial
     public Task MergeAsync(int? objectBytes = null) => Merger(objectBytes).RunAsync(Newest.Run.Run, default);
 
     /// <summary>Deletes everything before the newest base.</summary>
-    public Task PruneAsync() => new RetentionPass(Context, Timeline.Directory).RunAsync(Timeline.Slices[^1].Run, new RunLink(Newest.Run.Run, Newest.Run.Start), default);
+    public Task PruneAsync() => new RetentionPass(Context, Timeline.Directory).RunAsync(
+        Timeline.Slices[^1].Run with { Retention = Context.Retention },
+        new RunLink(Newest.Run.Run, Newest.Run.Start),
+        default);
 
     /// <summary>A restore to any revision or time is a function of what this compares: the bases, and every entry with its position and time.</summary>
     public async Task AssertUnchangedAsync() => Assert.Equal(_restorable, await RestorableAsync());

@@ -175,8 +175,9 @@ public sealed class RetentionPassSpec : IAsyncLifetime
     {
         var member = _rig.Leader;
         var context = new BackupContext(_rig.Archive, member, member.Status, hours * Hour, (_, line) => _log.Add(line));
+        var own = (head ?? _runs[2]) with { Retention = context.Retention };
         return new RetentionPass(context, _directory)
-            .RunAsync(head ?? _runs[2], newest ?? new RunLink(_runs[2].Run, _runs[2].Start), default);
+            .RunAsync(own, newest ?? new RunLink(_runs[2].Run, _runs[2].Start), default);
     }
 
     private void AssertKeptFrom(int oldest)
