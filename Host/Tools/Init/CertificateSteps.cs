@@ -28,9 +28,7 @@ internal sealed class CertificateSteps(TrustDomain domain)
 
     public string AfterRevocation(Holder holder, int count, string cluster)
     {
-        MemberFolder[] own = holder.IsMember
-            ? [.. domain.Members.Where(member => member.Name == holder.Name || member.KeyHolder == holder)]
-            : [];
+        MemberFolder[] own = [.. domain.Members.Where(member => holder.IsMember && member.Name == holder.Name)];
         var newKeys = own.Length == 0 ? null : $"""
             If its present host is lost or untrusted, stop here and use 'init replace'. Otherwise give it new keys:
                 {CopyKeys(own)}

@@ -88,12 +88,6 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         }
 
         revocation.List(holder);
-        var former = new MemberFolder(root, member.Name).KeyHolder;
-        if (former is { IsMember: true } && Domain.Members.All(one => one.Name != former.Name))
-        {
-            revocation.List(former);
-        }
-
         Array.ForEach(lost, AddMember);
         WriteJoiner(member, MemberFolder.In(root).OrderBy(one => one.Name != member.Name).FirstOrDefault());
     }
@@ -134,6 +128,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     {
         var own = MemberFolder.In(root).FirstOrDefault(one => one.Name == replaced);
         var others = Domain.Members.Where(one => one.Name != own?.Name).Select(static one => one.Member);
+        added.ToList().ForEach(member => Domain.RefuseIfRenamed(member.Name));
         CheckDistinct([.. others, .. added]);
         foreach (var member in added.Where(one => one.Name != own?.Name))
         {

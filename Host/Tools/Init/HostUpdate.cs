@@ -155,5 +155,6 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
     }
 
     private static ConfigException Invalid()
-        => new("NOT COPIED: the input is incomplete, or not from 'actor-etcd init pack'. Repeat the printed command");
+        => new("NOT COPIED: the input is incomplete, or not from 'actor-etcd init pack'. "
+            + "Correct any error above, and repeat the command");
 }

@@ -1,4 +1,3 @@
-using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.Init;
@@ -17,10 +16,6 @@ internal sealed record MemberFolder(string Cluster, string Name)
 
     public PlannedMember Member
         => PlannedMember.Parse($"{Name}={Setting("ADVERTISE_CLIENT_URLS").Split(',')[0].Split("://")[^1]}");
-
-    /// <summary>A renamed member's certificates keep its former name, by which they are revoked.</summary>
-    public Holder? KeyHolder
-        => Has("peer.pem") ? CertificateFile.Read(Path.Combine(Location, "peer.pem")).Holder : null;
 
     public IEnumerable<MemberFolder> Copies => WithCopiesIn(Cluster).Where(one => one.IsCopyOf(this));
 

@@ -80,7 +80,9 @@ internal sealed class NextSteps(string root)
         var others = domain.Members.Where(one => one.Name != member.Name);
         var steps = new CertificateSteps(domain);
         var warning = $"The folder now revokes the old {member.Name}, and the steps of other tasks would copy that. "
-            + "So finish these first.\n\n";
+            + "So finish these first.\n"
+            + $"If you meant another member, run 'init replace' with the former address of {member.Name} and skip its "
+            + "steps.\nThen run 'init renew' and its steps.\n\n";
         return warning + Numbered([
             RemoveStep(member, formerUrl),
             CertificateSteps.ListsStep(others, guard: IfRemoved),

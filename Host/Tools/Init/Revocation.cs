@@ -16,6 +16,11 @@ internal sealed class Revocation(TrustDomain domain)
     /// <returns>The number of listed certificates.</returns>
     public int Revoke(Holder holder)
     {
+        if (holder.IsMember)
+        {
+            domain.RefuseIfRenamed(holder.Name);
+        }
+
         CertificateFile[] held = [.. domain.Certificates().Where(one => one.Holder == holder)];
         if (held.Length == 0 && domain.Ledger.All.All(one => one.Holder != holder))
         {

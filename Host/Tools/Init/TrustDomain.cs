@@ -100,6 +100,26 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
         }
     }
 
+    /// <summary>
+    /// Revocations go by the name in the certificates, and all else by the folder's. Where the two differ, a task
+    /// for either name would leave the old keys valid, or send new ones to the wrong host.
+    /// </summary>
+    public void RefuseIfRenamed(string name)
+    {
+        foreach (var member in Members.Where(static one => one.Has("peer.pem")))
+        {
+            var holder = CertificateFile.Read(Path.Combine(member.Location, "peer.pem")).Holder;
+            var isRenamed = holder.IsMember && holder.Name != member.Name;
+            var isOnlySetAside = member.NameInSettings == holder.Name;
+            if (isRenamed && (name == member.Name || (name == holder.Name && !isOnlySetAside)))
+            {
+                throw new ConfigException($"{member.Location} has the certificates of {holder.Name}. Give the folder "
+                    + "and the member that name again. Or run 'etcdctl member remove' for it, move the folder out of "
+                    + $"{Home}, and run 'init revoke {holder}' and 'init member'");
+            }
+        }
+    }
+
     public byte[] RevocationLists(TrustKind kind) => [.. Trusted(kind).SelectMany(static one => one.RevocationList())];
 
     public CertificateFile[] Certificates() =>

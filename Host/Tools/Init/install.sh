@@ -7,7 +7,7 @@ new=$(mktemp -d .new.XXXXXX)
 trap 'rm -r "$new"' EXIT
 
 if ! tar -C "$new" -xmf - || [ ! -f "$new/ledger.txt" ]; then
-  fail "NOT COPIED: the input is incomplete, or cannot be unpacked. Repeat the printed command"
+  fail "NOT COPIED: the input is incomplete, or cannot be unpacked. Correct any error above, and repeat the command"
 fi
 member=$(cat "$new/.member")
 own=$(grep -s '^[[:space:]]*ETCD_NAME=' etcd.conf | tail -n 1 | cut -d = -f 2- | tr -d "\"' \r")

@@ -184,31 +184,44 @@ public sealed partial class InitSpec
         Assert.Contains("is for b, not a", output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Renamed_member_that_is_replaced_loses_the_keys_of_its_former_name()
-    {
-        var keys = RenameMember();
-        Init("replace new=c");
-
-        var ledger = new TrustDomain(Root, DateTimeOffset.UtcNow, days: 1).Ledger;
-        Assert.True(ledger.IsRevoked(keys));
-        Assert.False(ledger.IsRevoked(CertificateFile.Read(keys.Location)));
-    }
-
-    [Fact]
-    public void Renamed_member_whose_former_name_is_revoked_gets_new_keys()
+    [Theory]
+    [InlineData("replace old=c")]
+    [InlineData("replace new=c")]
+    [InlineData("revoke member old")]
+    [InlineData("revoke member new")]
+    [InlineData("member old=c")]
+    [InlineData("standby dr --member old=c")]
+    public void Task_for_either_name_of_a_renamed_member_is_refused(string task)
     {
         RenameMember();
+        var before = Files();
 
-        Assert.Contains("keys,revocations | ssh root@b", Init("revoke member old"), StringComparison.Ordinal);
+        var refusal = Assert.Throws<ConfigException>(() => Init(task));
+
+        Assert.Contains("'init revoke member old'", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(before, Files());
     }
 
-    private CertificateFile RenameMember()
+    [Fact]
+    public void Renamed_member_blocks_no_other_task_and_is_revoked_once_its_folder_is_gone()
+    {
+        RenameMember();
+        Init("renew");
+        Init("replace m1=c");
+        var keys = CertificateFile.Read(Path.Combine(Root, "new/peer.pem"));
+        Directory.Delete(keys.Folder, recursive: true);
+
+        string steps = Init("revoke member old") + Init("member new=d");
+
+        Assert.DoesNotContain("root@b", steps, StringComparison.Ordinal);
+        Assert.True(new TrustDomain(Root, DateTimeOffset.UtcNow, days: 1).Ledger.IsRevoked(keys));
+    }
+
+    private void RenameMember()
     {
         Init("--member m1=a --member old=b");
         Directory.Move(Path.Combine(Root, "old"), Path.Combine(Root, "new"));
         new MemberFolder(Root, "new").Set("NAME", "new");
-        return CertificateFile.Read(Path.Combine(Root, "new/peer.pem"));
     }
 
     private Dictionary<string, string> Deploy()

@@ -320,6 +320,13 @@ needed() {
   if etcdctl member list | grep -F fd00::4; then return 1; fi
   retry etcdctl member list | grep ', m2,'
   cmp before hosts/fd00::3/etc/peer-revoked.crl
+
+  # The operator meant the dead member, and takes the printed way back.
+  init replace m2=db_2
+  init renew
+  down=db1.test follow 0 || true
+  init replace 'm1=[fd00::4]'; follow 1 2 3 4 5 6
+  retry etcdctl endpoint health
 }
 
 # A host is lost for good during a rotation, and the operator goes on to the last phase all the same.
