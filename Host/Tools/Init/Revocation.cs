@@ -25,8 +25,10 @@ internal sealed class Revocation(TrustDomain domain)
         if (held.Length == 0 && domain.Ledger.All.All(one => one.Holder != holder))
         {
             var add = holder.IsMember ? "init member" : "init client";
+            var tidy = holder.IsMember ? ", delete the folder that it writes" : "";
             throw new ConfigException($"{domain.Home} records no certificate of that name; check the name. If 0.4.0 or "
-                + $"another copy of the folder issued it, run '{add}' for it without the printed steps, and try again");
+                + $"another copy of the folder issued it, run '{add}' for it without the printed steps{tidy}, "
+                + "and try again");
         }
 
         var getsNewKeys = holder.IsMember || holder == Holder.Root;

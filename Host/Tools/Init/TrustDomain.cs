@@ -113,9 +113,10 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
             var isOnlySetAside = member.NameInSettings == holder.Name;
             if (isRenamed && (name == member.Name || (name == holder.Name && !isOnlySetAside)))
             {
-                throw new ConfigException($"{member.Location} has the certificates of {holder.Name}. Give the folder "
-                    + "and the member that name again. Or run 'etcdctl member remove' for it, move the folder out of "
-                    + $"{Home}, and run 'init revoke {holder}' and 'init member'");
+                throw new ConfigException($"{member.Location} has the certificates of {holder.Name}. If they are "
+                    + "another member's, put back its own. If it was renamed, give it and its folder that name again; "
+                    + $"or run 'etcdctl member remove' for it, move the folder out of {Home}, "
+                    + $"and run 'init revoke {holder}' and 'init member'");
             }
         }
     }
