@@ -8,7 +8,7 @@ namespace ActorEtcd.Host.Backup.Format;
 /// <summary>The names in an archive; <c>docs/internals/backup.md</c> has the layout. Names that do not fit it are ignored.</summary>
 internal static partial class ObjectNames
 {
-    public const string HeaderSuffix = ".run";
+    public const string HeaderSuffix = FileTarget.HeaderSuffix;
     public const string BaseSuffix = ".base";
     public const string EndSuffix = ".end";
     public const string PrunedSuffix = FileTarget.PrunedSuffix;

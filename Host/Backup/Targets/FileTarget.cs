@@ -11,6 +11,9 @@ internal sealed class FileTarget(string root) : IBackupTarget
     /// <summary>These markers may use the reserve, because they are written in order to free space.</summary>
     public const string PrunedSuffix = ".pruned", KeptSuffix = ".kept", ReleasedSuffix = ".released";
 
+    /// <summary>A header may use half of the reserve, because a shorter retention applies only after one.</summary>
+    public const string HeaderSuffix = ".run";
+
     private const long ReserveBytesMax = 1L << 30;
 
     /// <summary>Bounds the threads that a hung network file system can block.</summary>
@@ -29,7 +32,8 @@ internal sealed class FileTarget(string root) : IBackupTarget
             // The volume may be the member's own.
             var (available, total) = Space(root);
             var isMarker = Path.GetExtension(name) is PrunedSuffix or KeptSuffix or ReleasedSuffix;
-            if (available - content.Length < Math.Min(total / 10, ReserveBytesMax) && !isMarker)
+            var reserve = Math.Min(total / 10, ReserveBytesMax) / (Path.GetExtension(name) == HeaderSuffix ? 2 : 1);
+            if (available - content.Length < reserve && !isMarker)
             {
                 throw new IOException(
                     $"only {available >> 20} MiB are free; enlarge the volume or shorten the retention, "

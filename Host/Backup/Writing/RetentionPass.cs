@@ -77,7 +77,14 @@ internal sealed class RetentionPass(BackupContext context, string directory)
             context.Log(LogLevel.InfoLevel, $"backup: retention deletes the revisions before {kept.Start.Revision}");
         }
 
-        if (retention > context.Retention && starts.Length > 0)
+        if (retention > context.Retention && starts.Length == 0)
+        {
+            context.Log(
+                LogLevel.InfoLevel,
+                "backup: the previous uploader's longer retention applies until this one has stored something. "
+                + "If the target is full, free a little space");
+        }
+        else if (retention > context.Retention)
         {
             context.Log(
                 LogLevel.InfoLevel,

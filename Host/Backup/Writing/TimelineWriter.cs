@@ -112,6 +112,10 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
             PruneIfDue();
             _merger.StartIfDue(runs.Base, _pruning, _disposed.Token);
         }
+        else if (_baseFailures.IsBackingOff)
+        {
+            PruneIfDue();
+        }
 
         AuditIfDue(uploads);
     }

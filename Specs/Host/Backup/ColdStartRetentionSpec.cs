@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
+using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Messages;
@@ -72,6 +73,31 @@ public sealed class ColdStartRetentionSpec
 
         Assert.Equal(oldest, (await copy.TimelineAsync()).Ranges[0].First);
         Assert.False(copy.Leader.HasLogged("etcdutl backup release"));
+        Assert.True(copy.Leader.HasLogged("free a little space"));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Full_target_is_freed_by_a_restart_with_a_shorter_retention_and_its_release(int puts)
+    {
+        var before = await RunningAsync(TimeSpan.Zero);
+        before.Put(5);
+        var rig = before.Clone(Hour);
+        rig.Leader.Restart(rig.Entries.Count);
+        var capacity = rig.Target.Names("/log/").Length;
+        rig.Target.Before = (verb, name) =>
+            verb == "PUT" && !name.Contains("/runs/", StringComparison.Ordinal) && IsFull()
+                ? throw new BackupException("no space left")
+                : Task.CompletedTask;
+        await rig.RunAsync(4, Hour / 60, puts);
+
+        await Assert.Single((await CatalogAsync(rig)).ColdStarts).ReleaseAsync(rig.Archive, default);
+        await rig.RunAsync(20, Hour / 60);
+
+        await rig.AssertRestorableAsync();
+
+        bool IsFull() => rig.Target.Names("/log/").Length >= capacity;
     }
 
     [Theory]

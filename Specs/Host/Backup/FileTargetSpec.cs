@@ -55,6 +55,8 @@ public sealed class FileTargetSpec : IDisposable
         await target.PutAsync("small", new byte[10], default);
         await Assert.ThrowsAsync<BackupException>(() => target.PutAsync("large", new byte[11], default));
         await target.PutAsync("run" + ObjectNames.PrunedSuffix, new byte[11], default);
+        await target.PutAsync("small.run", new byte[60], default);
+        await Assert.ThrowsAsync<BackupException>(() => target.PutAsync("large.run", new byte[61], default));
     }
 
     public void Dispose() => _dir.Dispose();
