@@ -11,6 +11,7 @@ internal static class HostCommands
     public const string Bundles = "cas";
     public const string Keys = "keys";
     public const string LedgerOnly = "ledger";
+    public const string WholeFolder = "all";
     public const string EditInPlace = "sed -i --follow-symlinks";
 
     private const string Statements = "revocations";
@@ -79,6 +80,9 @@ internal static class HostCommands
             """;
     }
 
+    public static string Copy(string folder, string host, string parts, string receiver)
+        => $"actor-etcd init pack {Quote(folder)} {host} {parts} | ssh root@{host} {receiver}";
+
     private static string RestartCluster(IGrouping<string, MemberFolder> cluster)
     {
         // Fewer members are never safe to stop.
@@ -90,8 +94,5 @@ internal static class HostCommands
     }
 
     private static string Copy(MemberFolder member, string parts)
-    {
-        var host = member.Member.Host;
-        return $"actor-etcd init pack {Quote(member.Location)} {host} {parts} | ssh root@{host} {Install}";
-    }
+        => Copy(member.Location, member.Member.Host, parts, Install);
 }

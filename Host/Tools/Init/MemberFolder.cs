@@ -14,8 +14,7 @@ internal sealed record MemberFolder(string Cluster, string Name)
 
     public string NameInSettings => Has(SettingsFile) ? Find("NAME") ?? "" : "";
 
-    public PlannedMember Member
-        => PlannedMember.Parse($"{Name}={Setting("ADVERTISE_CLIENT_URLS").Split(',')[0].Split("://")[^1]}");
+    public PlannedMember Member => AdvertisedIn("ADVERTISE_CLIENT_URLS");
 
     public IEnumerable<MemberFolder> Copies => WithCopiesIn(Cluster).Where(one => one.IsCopyOf(this));
 
@@ -36,6 +35,10 @@ internal sealed record MemberFolder(string Cluster, string Name)
         + "'init member' and 'init replace' can also write them again, given a --member NAME=HOST for every member");
 
     public bool Has(string file) => File.Exists(Path.Combine(Location, file));
+
+    /// <summary>The peer URL counts too, because the operator may have given clients another name.</summary>
+    public bool IsAt(string host) => host.Equals(Member.Host, StringComparison.OrdinalIgnoreCase)
+        || host.Equals(AdvertisedIn("INITIAL_ADVERTISE_PEER_URLS").Host, StringComparison.OrdinalIgnoreCase);
 
     public string[] HostsOf(string kind)
         => Has($"{kind}.pem") ? CertificateFile.Read(Path.Combine(Location, $"{kind}.pem")).Hosts : [];
@@ -73,6 +76,9 @@ internal sealed record MemberFolder(string Cluster, string Name)
             .Where(static folder => File.Exists(Path.Combine(folder, SettingsFile)))
             .Select(folder => new MemberFolder(cluster, Path.GetFileName(folder))),
     ];
+
+    private PlannedMember AdvertisedIn(string setting)
+        => PlannedMember.Parse($"{Name}={Setting(setting).Split(',')[0].Split("://")[^1]}");
 
     private bool IsCopyOf(MemberFolder other)
         => other != this && Find("NAME") == other.Name && other.Find("NAME") == other.Name;

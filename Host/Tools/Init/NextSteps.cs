@@ -3,8 +3,6 @@ namespace ActorEtcd.Host.Tools.Init;
 /// <summary>What <c>init</c> prints: the remaining commands, each indented and ready to paste.</summary>
 internal sealed class NextSteps(string root)
 {
-    // Root owns the files, so that the service's account cannot change what root and systemd read.
-    private const string Pack = "tar --owner=root --group=etcd --mode=u=rwX,g=rX,o=";
     private const string NameColumn = "$3";
     private const string PeerUrlColumn = "$4";
     private const string IfRemoved = "${removed:?finish step 1} && ";
@@ -176,10 +174,8 @@ internal sealed class NextSteps(string root)
     private string Login(string user, bool hasPassword)
         => hasPassword ? $"--interactive=false < {Quoted(ClusterFolder.Clients, user, "password")}" : "--no-password";
 
-    private string Start(PlannedMember member) => Copy(member, ".", "\"${start:?}\"");
-
-    private string Copy(PlannedMember member, string files, string receiver)
-        => $"{Pack} -C {Quoted(member.Name)} -cf - {files} | ssh root@{member.Host} {receiver}";
+    private string Start(PlannedMember member)
+        => HostCommands.Copy(Path.Combine(root, member.Name), member.Host, HostCommands.WholeFolder, "\"${start:?}\"");
 
     private string Quoted(params string[] parts) => Quote(Path.Combine([root, .. parts]));
 }

@@ -10,6 +10,8 @@ internal static class TransferCommands
           actor-etcd init pack DIR/MEMBER HOST PARTS | ssh root@HOST actor-etcd init install
               Update a running host, unless the folder is outdated. PARTS lists cas, keys, lists, revocations or ledger.
               install also takes --config-dir (/etc/etcd), and the --user (etcd) whose group may read the files.
+          actor-etcd init pack DIR/MEMBER HOST all
+              Write the whole folder as a tar archive, for a new host.
           actor-etcd init script
               Print a shell script that stands in for 'init install' on a host with release 0.5.0 or older.
         """;
@@ -50,14 +52,21 @@ internal static class TransferCommands
     private static void Pack(MemberFolder folder, string host, string parts)
     {
         // A command that was printed before 'init replace' would give the revoked machine its successor's keys.
-        if (!host.Equals(folder.Member.Host, StringComparison.OrdinalIgnoreCase))
+        if (!folder.IsAt(host))
         {
             throw new ConfigException($"NOT COPIED: {folder.Location} is for {folder.Member.Host}, not {host}. "
-                + "If the member has moved since this command was printed, run init again for current commands");
+                + "Discard commands from before a replacement. If only the address has changed, correct the command");
         }
 
         using var output = Console.OpenStandardOutput();
-        HostUpdate.Of(folder, parts.Split(',')).Write(output);
+        if (parts == HostCommands.WholeFolder)
+        {
+            FolderArchive.Write(folder.Location, output);
+        }
+        else
+        {
+            HostUpdate.Of(folder, parts.Split(',')).Write(output);
+        }
     }
 
     private static void Install(string[] arguments)

@@ -62,7 +62,7 @@ internal sealed partial class InitHistory(string home, int seed)
         return (counts.Sum(static one => one.Refused), counts.Sum(static one => one.Admitted));
     }
 
-    [GeneratedRegex(@"(-C|init pack) '?(?<folder>[^'\n]+?)'? (-cf -|\S+) (?<parts>\S+) \| ssh root@(?<host>\S+)")]
+    [GeneratedRegex(@"init pack '?(?<folder>[^'\n]+?)'? \S+ (?<parts>\S+) \| ssh root@(?<host>\S+)")]
     private static partial Regex PrintedCopy();
 
     [GeneratedRegex(@"\(for parts in (?<rounds>[^;]+); do(?<body>.+?)done;", RegexOptions.Singleline)]
@@ -178,7 +178,7 @@ internal sealed partial class InitHistory(string home, int seed)
         foreach (var line in lines.Select(static line => line.Groups))
         {
             var (folder, parts, name) = (line["folder"].Value, line["parts"].Value.Split(','), line["host"].Value);
-            if (parts is ["."] && succeeded)
+            if (parts is [HostCommands.WholeFolder] && succeeded)
             {
                 AddHost(name, folder);
             }

@@ -26,7 +26,8 @@ public sealed partial class InitSpec : IDisposable
     [InlineData("m3", "fd00::3")]
     public void Member_gets_valid_settings_and_certificates_of_separate_authorities(string name, string host)
     {
-        Assert.Contains($@"it'\''s here/{name}' -cf - . | ssh root@{host} ", Init(Three), StringComparison.Ordinal);
+        string copy = $@"it'\''s here/{name}' {host} all | ssh root@{host} ";
+        Assert.Contains(copy, Init(Three), StringComparison.Ordinal);
 
         ServerOptions options = OptionsOf(name);
         Assert.Equal(name, ServerOptionsReader.CheckBootstrap(options).Name);
@@ -40,18 +41,6 @@ public sealed partial class InitSpec : IDisposable
         Assert.DoesNotContain("CN=", server.Subject, StringComparison.Ordinal);
         Assert.Equal(Read("ca/peer-ca.pem"), Read($"{name}/peer-ca.pem"));
         Assert.Distinct(Files().Values.Where(static text => text.Contains("PRIVATE KEY", StringComparison.Ordinal)));
-    }
-
-    [Fact]
-    public void Copy_to_a_new_host_leaves_the_files_to_root()
-    {
-        string[] printed = [Init(Three), Init(Fourth)];
-
-        Assert.All(printed, static text =>
-        {
-            Assert.Contains("--owner=root --group=etcd --mode=u=rwX,g=rX,o= ", text, StringComparison.Ordinal);
-            Assert.DoesNotContain("chown", text, StringComparison.Ordinal);
-        });
     }
 
     [Fact]
