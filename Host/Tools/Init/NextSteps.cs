@@ -72,7 +72,8 @@ internal sealed class NextSteps(string root)
 
     public string AfterMember(PlannedMember member) => Numbered(JoinSteps(member, guard: HostCommands.IfCurrent));
 
-    public string AfterReplacement(PlannedMember member, TrustDomain domain, string formerUrl)
+    /// <param name="hasMoved">The old member cannot have the address of <paramref name="member"/>.</param>
+    public string AfterReplacement(PlannedMember member, TrustDomain domain, string formerUrl, bool hasMoved)
     {
         // Revoking a voter whose removal was refused would cost the quorum at the next restart.
         var others = domain.Members.Where(one => one.Name != member.Name);
@@ -82,7 +83,7 @@ internal sealed class NextSteps(string root)
             + $"If you meant another member, run 'init replace' with the former address of {member.Name} and skip its "
             + "steps.\nThen run 'init renew' and its steps.\n\n";
         return warning + Numbered([
-            RemoveStep(member, formerUrl),
+            RemoveStep(member, formerUrl, hasMoved),
             CertificateSteps.ListsStep(others, guard: IfRemoved),
             .. JoinSteps(member, guard: IfRemoved + HostCommands.IfCurrent),
             steps.RestartStep("If the old machine's keys may have leaked, restart the members."),
@@ -131,17 +132,18 @@ internal sealed class NextSteps(string root)
         """;
 
     // If this step is done late or again, the new member has the old one's name. They differ in their address, or
-    // else only in their certificate.
-    private string RemoveStep(PlannedMember member, string formerUrl)
+    // else only in their certificate. Then the host must respond: cmp returns 1 or 2 for another file or none.
+    private string RemoveStep(PlannedMember member, string formerUrl, bool hasMoved)
     {
-        var hasMoved = formerUrl != member.PeerUrl;
         var hasStarted = Is(NameColumn, member.Name) + (hasMoved ? $" && {PeerUrlColumn} != \"{member.PeerUrl}\"" : "");
         var neverStarted = $"{Is(NameColumn, "")} && {Is(PeerUrlColumn, formerUrl)}";
         var findOld = $"old={IdOf($"{hasStarted} ||\n      {neverStarted}", "echo \"$members\"")}";
-        var spareNew = $"ssh root@{member.Host} cat /etc/etcd/peer.pem < /dev/null 2> /dev/null | "
-            + $"cmp -s - {Quoted(member.Name, "peer.pem")} && old=";
+        var spareNew = $"ssh root@{member.Host} cmp -s - /etc/etcd/peer.pem < {Quoted(member.Name, "peer.pem")} "
+            + "&& old= || [ $? -le 2 ] || current=false";
+        var needsHost = hasMoved ? "" : $"\n   This does nothing until ssh reaches the new machine at {member.Host}.";
         return $"""
-            Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
+            Remove the old member, if it is listed.{needsHost}
+               Without a quorum, use 'actor-etcd recover' instead of these steps:
                 {AsRoot}
                 {CheckFolder(member, root)}
                 members=$(etcdctl member list) || current=false

@@ -17,6 +17,7 @@ public sealed class InitTasksSpec
     [LongInlineData("returning")]
     [LongInlineData("dashboard")]
     [LongInlineData("members")]
+    [LongInlineData("unmoved")]
     [LongInlineData("needed")]
     [LongInlineData("gone")]
     [LongInlineData("unstarted")]
