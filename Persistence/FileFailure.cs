@@ -65,6 +65,7 @@ internal static partial class FileFailure
         _ => null,
     };
 
-    [GeneratedRegex("'(/[^']*)'")]
+    // The runtime does not escape an apostrophe in a path, so the last one before the next path or the end closes it.
+    [GeneratedRegex("'(/.*?)'[^']*(?:$| '/)")]
     private static partial Regex QuotedPath();
 }

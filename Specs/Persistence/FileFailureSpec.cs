@@ -24,6 +24,13 @@ public sealed class FileFailureSpec : IDisposable
         Assert.Equal($"{missing}: no such file or directory", FileFailure.Of(Assert.ThrowsAny<Exception>(() => File.OpenRead(missing))));
     }
 
+    [Theory]
+    [InlineData("Could not find file '/it's here/key'.", "/it's here/key")]
+    [InlineData("No such file or directory : '/our users' files/key'", "/our users' files/key")]
+    [InlineData("Cannot move '/it's old' to '/it's new'.", "/it's old")]
+    public void Path_with_an_apostrophe_is_reported_whole(string message, string path)
+        => Assert.Equal($"{path}: no such file or directory", FileFailure.Of(new FileNotFoundException(message)));
+
     [Fact]
     public void Failure_that_is_not_the_systems_keeps_its_message()
         => Assert.Equal("the disk 'a' sings", FileFailure.Of(new IOException("the disk 'a' sings")));
