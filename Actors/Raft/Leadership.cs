@@ -26,8 +26,9 @@ internal sealed class Leadership
     public required long PendingConfigurationIndex { get; set; }
 
     /// <summary>
-    /// The index of the change that is not applied yet, or 0. The entries behind it are committed by the new voters only, so that a
-    /// <see cref="LogRecovery"/> finds them there. With two voters it has no other source.
+    /// The index of the change that is not applied yet, or 0. No later entry is committed until it is. Otherwise a sole
+    /// voter that adds a second one could commit later writes alone. If it then lost its disk, its
+    /// <see cref="LogRecovery"/> would rely on the new voter, which lacks them.
     /// </summary>
     public long CommitLimit { get; set; }
 

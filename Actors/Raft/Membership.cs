@@ -66,7 +66,9 @@ internal static class Membership
     {
         for (var index = s.Log.CommitIndex + 1; s.Configuration.IsSoleVoter(s.Id) && index <= s.Log.DurableIndex; index++)
         {
-            if (s.Log[index].Kind == EntryKind.ConfigurationChange && ConfigurationTransition.Apply(s.Configuration, s.Log[index]).Voters.Length > 1)
+            var addsVoter = s.Log[index].Kind == EntryKind.ConfigurationChange
+                && ConfigurationTransition.Apply(s.Configuration, s.Log[index]).Voters.Length > 1;
+            if (addsVoter)
             {
                 Committing.CommitTo(s, index, fx);
                 return true;

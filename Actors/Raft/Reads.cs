@@ -123,7 +123,10 @@ internal static class Reads
         s.ForwardedReads.Clear();
     }
 
-    /// <summary>The request or its response may have been lost.</summary>
+    /// <summary>
+    /// Refuses the forwarded reads that have waited for an election timeout. The request or its response may have been
+    /// lost, and they would then wait forever.
+    /// </summary>
     public static void RefuseOverdue(RaftState s, List<RaftEffect> fx)
     {
         foreach (var (context, (askedAt, _)) in s.ForwardedReads)

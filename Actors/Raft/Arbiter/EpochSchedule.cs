@@ -14,7 +14,11 @@ internal sealed class EpochSchedule(RaftSettings settings)
     /// <summary>A failure this soon after a readmission doubles the wait for the next.</summary>
     private const int RelapsePeriods = 10;
 
-    /// <summary>Bounds the writes that a copy of a directory can lack while the record still admits it.</summary>
+    /// <summary>
+    /// The record admits any copy of a directory that was made in its current epoch. If an epoch never ended, a member
+    /// that was put back to an old copy could claim the record while its peer is down, and serve without the later
+    /// writes. So a leader that has committed writes begins a new epoch after this many health periods.
+    /// </summary>
     private const int RenewalPeriods = 60;
 
     /// <summary>A peer often notices a wiped arbiter only as it reads the new record, and doubts that.</summary>

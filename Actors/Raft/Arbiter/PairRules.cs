@@ -18,7 +18,8 @@ internal static class PairRules
 
     /// <summary>
     /// A member's epoch is that of the last configuration in its log, committed or not, and a claim ends with its
-    /// epoch. Call it whenever that configuration may have changed, before a quorum is counted again.
+    /// epoch. Otherwise the former holder would still commit alone when its peer has claimed the next epoch. Call it
+    /// whenever that configuration may have changed, before a quorum is counted again.
     /// </summary>
     public static void FollowLog(RaftState s)
     {
@@ -72,8 +73,10 @@ internal static class PairRules
         && swap.Next == HeldHere(s) && result == swap.Next && MayHold(s);
 
     /// <summary>
-    /// The swap that lets either member claim; null if the rules forbid it. If the record is still in an earlier
-    /// epoch, nobody has been alone in this one, so both members have committed its entry.
+    /// The swap that lets either member claim; null if the rules forbid it. The leader must have committed its epoch
+    /// first. Otherwise its peer may hold the record in the epoch before, and have written alone. Opening would erase
+    /// that claim, and this member could then claim the record without those writes. While the record is in an earlier
+    /// epoch, nobody has been alone in this one, so a committed entry of it is on both members.
     /// </summary>
     public static ArbiterCall.Swap? Open(RaftState s)
     {
@@ -92,7 +95,10 @@ internal static class PairRules
     public static bool MayVouchFor(RaftState s, MemberId recovering) =>
         s.Pair.IsHolder || recovering != PeerOf(s) || (s.Pair.Epoch.IsNone && s.Configuration.Epoch.IsNone);
 
-    /// <summary>Whether the change would end the claim, and then need the absent peer to commit.</summary>
+    /// <summary>
+    /// Whether this member continues alone, and the change would end its epoch. Appending the change would end its
+    /// right to commit alone, so the cluster would stop until the peer returns. The leader refuses such a change.
+    /// </summary>
     public static bool StrandsHolder(RaftState s, ConfigurationChange change) =>
         s.Pair.IsHolder && EpochOf(s, ConfigurationTransition.Apply(s.Configuration, change)) != s.Pair.Epoch;
 

@@ -19,8 +19,10 @@ internal static class HistoryCheck
         stamp.Matched is var (term, nonce) ? log.Terms.HasOtherLeader(term, nonce) : stamp.Log?.ConflictsWith(LogSummary.Of(log)) == true;
 
     /// <summary>
-    /// Whether the sender has matched another disk of this member, as before a long pause. A member that has no other leader must still
-    /// hear it once their histories have been compared, since that is how it learns of a rollback.
+    /// Whether the sender has matched this member in a term that this log lacks, and so on a disk that is gone. Suppose
+    /// that a leader is paused while its followers go back to volume snapshots. If they responded to its heartbeats, it
+    /// could confirm a stale read. So they first ask for its log's summary. A member without a leader hears the sender
+    /// once their histories have been compared, because that is how it learns of its rollback.
     /// </summary>
     public static bool IsMatchOutdated(RaftState s, PeerMessage message) =>
         message.Stamp?.Matched is var (term, _) && s.Leader != message.From && s.Log.Terms.StartOf(term) is null

@@ -3,8 +3,9 @@ using ActorEtcd.Raft.Arbiter;
 namespace ActorEtcd.Raft.Recovery;
 
 /// <summary>
-/// Carries out the verdicts of <see cref="PeerDecider"/>. Each message is checked before any other rule sees it,
-/// because a connection outlives a restart of an embedded node.
+/// Carries out the verdicts of <see cref="PeerDecider"/>. Each message is checked before any other rule sees it.
+/// A check for each connection would not suffice, because an embedded node can restart with an empty or older
+/// directory while its connections stay open.
 /// </summary>
 internal static class PeerAdmission
 {

@@ -7,7 +7,9 @@ namespace ActorEtcd.Raft.Recovery;
 /// </summary>
 internal static class PeerDecider
 {
-    /// <returns>The verdict, and whether the sender is believed, so that its stamp is recorded first.</returns>
+    /// <returns>
+    /// The verdict, and whether the sender's stamp can be trusted. If so, the caller records the stamp before it acts.
+    /// </returns>
     public static (PeerVerdict Verdict, bool IsBelieved) Decide(in PeerFacts facts)
         => OnSender(facts) is { } refusal ? (refusal, false) : (OnBelievedSender(facts), true);
 

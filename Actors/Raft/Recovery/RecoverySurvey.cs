@@ -52,7 +52,12 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
 
     private IEnumerable<ImmutableArray<MemberId>> VoterLists => Group.Voters
         .Select(_reports.GetValueOrDefault)
-        .SelectMany(report => new[] { report?.Details?.NextVoters ?? [], report?.AppliedIndex > _groupIndex ? report.Configuration?.Voters ?? [] : [] })
+        .SelectMany(report =>
+        {
+            var pending = report?.Details?.NextVoters ?? [];
+            var appliedSince = report?.AppliedIndex > _groupIndex ? report.Configuration?.Voters ?? [] : [];
+            return new[] { pending, appliedSince };
+        })
         .Where(static voters => !voters.IsEmpty)
         .Prepend(Group.Voters);
 

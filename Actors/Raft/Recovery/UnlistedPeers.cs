@@ -10,11 +10,14 @@ internal static class UnlistedPeers
     /// <summary>Notes when this launch has committed all that a leader of several voters had, and so every addition of a member.</summary>
     public static void Track(RaftState s)
     {
-        if (s.Incarnations is { HasCurrentMembers: false } known && s.Configuration.Voters.Length > 1 && s.Recovery is null && !s.Leader.IsNone)
+        var hasLeaderOfSeveral = s.Configuration.Voters.Length > 1 && !s.Leader.IsNone;
+        if (s.Incarnations is { HasCurrentMembers: false } known && hasLeaderOfSeveral && s.Recovery is null)
         {
             // A leader that was elected after its report has the additions before the first entry of its term.
-            known.HasCurrentMembers = s.Log.Matches(s.Log.CommitIndex, s.Term)
-                && (s.Leading is not null || (known.ReportedLastIndex.TryGetValue(s.Leader, out var last) && s.Log.CommitIndex >= last));
+            var hasCommittedInTerm = s.Log.Matches(s.Log.CommitIndex, s.Term);
+            var hasReachedReport = known.ReportedLastIndex.TryGetValue(s.Leader, out var last)
+                && s.Log.CommitIndex >= last;
+            known.HasCurrentMembers = hasCommittedInTerm && (s.Leading is not null || hasReachedReport);
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>The index at which a timeline begins, or the last term of a snapshot.</summary>
     public long FirstIndex { get; init; }
 
-    /// <summary>Timelines with the same value are branches of one fork.</summary>
+    /// <summary>The backup's directory that holds this timeline. Two timelines in one directory have forked.</summary>
     public string? ArchiveDirectory { get; init; }
 
     /// <summary>How a timeline came about, if its cluster noticed that it was a copy or was rolled back.</summary>
