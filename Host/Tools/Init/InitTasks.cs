@@ -41,11 +41,6 @@ internal sealed class InitTasks(ClusterFolder folder)
         Check([member, .. lost], present);
         AdoptLedger(inheritsLists: true);
         var former = present.FirstOrDefault(one => one.Name == member.Name)?.Member ?? member;
-        var holder = new Holder(member.Name, IsMember: true);
-
-        // The folder has lost the old member's address if this command corrects a mistyped one.
-        var wasAtHost = folder.Domain.Ledger.All.Any(one => one.Holder == holder && one.Hosts.Contains(member.Host));
-        var hasMoved = former.PeerUrl != member.PeerUrl && !wasAtHost;
         if (replaces)
         {
             folder.ReplaceMember(member, lost);
@@ -55,15 +50,13 @@ internal sealed class InitTasks(ClusterFolder folder)
             Array.ForEach([.. lost, member], folder.AddMember);
         }
 
-        var skipped = replaces ? NoteOnMissingFolders(holder) : "";
+        var skipped = replaces ? NoteOnMissingFolders(new Holder(member.Name, IsMember: true)) : "";
         folder.UpdateAddresses();
         folder.EnsureAdmin();
         var note = present.Length > 0
             ? ""
             : "The folders have the default settings. First add your later settings and files, such as a backup's.\n\n";
-        var steps = replaces
-            ? Next.AfterReplacement(member, folder.Domain, former.PeerUrl, hasMoved)
-            : Next.AfterMember(member);
+        var steps = replaces ? Next.AfterReplacement(member, folder.Domain, former.PeerUrl) : Next.AfterMember(member);
         return WithSerials(skipped + note + steps);
     }
 

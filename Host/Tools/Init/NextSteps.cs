@@ -72,8 +72,7 @@ internal sealed class NextSteps(string root)
 
     public string AfterMember(PlannedMember member) => Numbered(JoinSteps(member, guard: HostCommands.IfCurrent));
 
-    /// <param name="hasMoved">The old member cannot have the address of <paramref name="member"/>.</param>
-    public string AfterReplacement(PlannedMember member, TrustDomain domain, string formerUrl, bool hasMoved)
+    public string AfterReplacement(PlannedMember member, TrustDomain domain, string formerUrl)
     {
         // Revoking a voter whose removal was refused would cost the quorum at the next restart.
         var others = domain.Members.Where(one => one.Name != member.Name);
@@ -83,7 +82,7 @@ internal sealed class NextSteps(string root)
             + $"If you meant another member, run 'init replace' with the former address of {member.Name} and skip its "
             + "steps.\nThen run 'init renew' and its steps.\n\n";
         return warning + Numbered([
-            RemoveStep(member, formerUrl, hasMoved),
+            RemoveStep(member, formerUrl, Quote(Path.Combine(domain.DueRemovals, member.Name))),
             CertificateSteps.ListsStep(others, guard: IfRemoved),
             .. JoinSteps(member, guard: IfRemoved + HostCommands.IfCurrent),
             steps.RestartStep("If the old machine's keys may have leaked, restart the members."),
@@ -131,25 +130,20 @@ internal sealed class NextSteps(string root)
               done
         """;
 
-    // If this step is done late or again, the new member has the old one's name. They differ in their address, or
-    // else only in their certificate. Then the host must respond: cmp returns 1 or 2 for another file or none.
-    private string RemoveStep(PlannedMember member, string formerUrl, bool hasMoved)
+    // The new member gets the old one's name, and perhaps its address. Without the marker, repeating this step would
+    // remove it too.
+    private string RemoveStep(PlannedMember member, string formerUrl, string marker)
     {
-        var hasStarted = Is(NameColumn, member.Name) + (hasMoved ? $" && {PeerUrlColumn} != \"{member.PeerUrl}\"" : "");
         var neverStarted = $"{Is(NameColumn, "")} && {Is(PeerUrlColumn, formerUrl)}";
-        var findOld = $"old={IdOf($"{hasStarted} ||\n      {neverStarted}", "echo \"$members\"")}";
-        var spareNew = $"ssh root@{member.Host} cmp -s - /etc/etcd/peer.pem < {Quoted(member.Name, "peer.pem")} "
-            + "&& old= || [ $? -le 2 ] || current=false";
-        var needsHost = hasMoved ? "" : $"\n   This does nothing until ssh reaches the new machine at {member.Host}.";
         return $"""
-            Remove the old member, if it is listed.{needsHost}
-               Without a quorum, use 'actor-etcd recover' instead of these steps:
+            Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
                 {AsRoot}
                 {CheckFolder(member, root)}
                 members=$(etcdctl member list) || current=false
-                {(hasMoved ? findOld : Lines([findOld, spareNew]))}
+                old={IdOf($"{Is(NameColumn, member.Name)} || {neverStarted}", "echo \"$members\"")}
                 removed=
-                {HostCommands.IfCurrent}if [ -n "$old" ]; then etcdctl member remove "$old"; fi && removed=true
+                {HostCommands.IfCurrent}if [ -n "$old" ] && [ -e {marker} ]; then etcdctl member remove "$old"; fi &&
+                  rm -f {marker} && removed=true
             """;
     }
 

@@ -309,7 +309,7 @@ members() {
   at='https://[fd00::4]:2379' retry as cluster/admin get k | grep -x v
 }
 
-# Only the host can tell whether the member that is listed at an unchanged address is the old one or the new.
+# At an unchanged address, the list of members cannot tell the old member from the new.
 unmoved() {
   deploy_three
   local old
@@ -317,11 +317,13 @@ unmoved() {
   crash db_2
   rm -r hosts/db_2
   init replace m2=typo
-  init replace m2=db_2; follow 1
+  mv printed mistyped
+  init replace m2=db_2; down=db_2 follow 1
   if etcdctl member list | grep "$old"; then return 1; fi
   follow 2 3 4 5
-  down=db_2 follow 1 || true
-  retry etcdctl member list | grep ', m2,'
+  down=db_2 follow 1
+  mv mistyped printed; follow 1
+  etcdctl member list | grep ', m2,'
 }
 
 # The quorum needs the old member, so the cluster refuses its removal.
