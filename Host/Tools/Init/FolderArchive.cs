@@ -9,34 +9,47 @@ internal static class FolderArchive
     private const UnixFileMode Readable = UserRead | UserWrite | GroupRead;
     private const UnixFileMode Executable = Readable | UserExecute | GroupExecute;
 
-    /// <remarks>Links are followed, because the host lacks their targets.</remarks>
     public static void Write(string folder, Stream output)
     {
         // Everything is read first. An archive that ends at an unreadable file would pass for complete.
-        var paths = Directory.GetFileSystemEntries(folder, "*", SearchOption.AllDirectories).Prepend(folder);
-        TarEntry[] entries = [.. paths.Order(StringComparer.Ordinal).Select(path => EntryOf(folder, path))];
+        TarEntry[] entries = [.. DirectoryEntries(new DirectoryInfo(folder), ".")];
         using var archive = new TarWriter(output, leaveOpen: true);
         Array.ForEach(entries, archive.WriteEntry);
     }
 
-    // Root owns the files, so that the service's account cannot change what root and systemd read.
-    private static GnuTarEntry EntryOf(string folder, string path)
-    {
-        var name = Path.GetRelativePath(folder, path).Replace(Path.DirectorySeparatorChar, '/');
-        var entry = Directory.Exists(path)
-            ? new GnuTarEntry(TarEntryType.Directory, name) { Mode = Executable }
-            : new GnuTarEntry(TarEntryType.RegularFile, name)
-            {
-                DataStream = new MemoryStream(File.ReadAllBytes(path)),
-                Mode = IsProgram(path) ? Executable : Readable,
-            };
-        (entry.UserName, entry.GroupName) = ("root", "etcd");
+    private static IEnumerable<TarEntry> DirectoryEntries(DirectoryInfo directory, string name) => directory
+        .EnumerateFileSystemInfos()
+        .SelectMany(item => EntriesOf(item, $"{name}/{item.Name}"))
+        .Prepend(Entry(TarEntryType.Directory, directory, name, Executable));
 
-        // A host whose clock is behind would warn of each file that is dated now.
-        entry.ModificationTime = File.GetLastWriteTimeUtc(path);
-        return entry;
+    // Links stay links, as with tar. Their targets may exist only on the host, or be secrets of the workstation.
+    private static IEnumerable<TarEntry> EntriesOf(FileSystemInfo item, string name)
+    {
+        if (item.LinkTarget is { } target)
+        {
+            var link = Entry(TarEntryType.SymbolicLink, item, name, Executable);
+            link.LinkName = target;
+            return [link];
+        }
+
+        if (item is DirectoryInfo directory)
+        {
+            return DirectoryEntries(directory, name);
+        }
+
+        var isProgram = !OperatingSystem.IsWindows() && item.UnixFileMode.HasFlag(UserExecute);
+        var file = Entry(TarEntryType.RegularFile, item, name, isProgram ? Executable : Readable);
+        file.DataStream = new MemoryStream(File.ReadAllBytes(item.FullName));
+        return [file];
     }
 
-    private static bool IsProgram(string path)
-        => !OperatingSystem.IsWindows() && File.GetUnixFileMode(path).HasFlag(UserExecute);
+    // Root owns the files, so that the service's account cannot change what root and systemd read.
+    private static GnuTarEntry Entry(TarEntryType type, FileSystemInfo item, string name, UnixFileMode mode)
+        => new(type, name)
+        {
+            UserName = "root",
+            GroupName = "etcd",
+            Mode = mode,
+            ModificationTime = item.LastWriteTimeUtc,
+        };
 }

@@ -46,7 +46,8 @@ internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<s
             "lists" => lists.Values,
             "revocations" => member.Has(KnownRevocations.FileName) ? [KnownRevocations.FileName] : [],
             "ledger" => [],
-            _ => throw new ConfigException($"invalid part \"{part}\": use cas, keys, lists, revocations or ledger"),
+            _ => throw new ConfigException(
+                $"invalid part \"{part}\": use cas, keys, lists, revocations or ledger, or else only all"),
         };
     }
 

@@ -27,19 +27,19 @@ public sealed partial class InitSpec
 
     [Fact]
     [UnsupportedOSPlatform("windows")]
-    public async Task New_host_gets_the_subfolders_programs_and_linked_files_of_the_operator()
+    public async Task New_host_gets_the_subfolders_programs_and_links_of_the_operator()
     {
         string steps = Init("--member m1=a");
         string added = Directory.CreateDirectory(Path.Combine(Root, "m1/für S3")).FullName;
         await File.WriteAllTextAsync(Path.Combine(added, ".login"), "echo secret");
         File.SetUnixFileMode(Path.Combine(added, ".login"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        await File.WriteAllTextAsync(Path.Combine(Root, "backup.key"), "shared");
-        File.CreateSymbolicLink(Path.Combine(Root, "m1/backup.key"), "../backup.key");
+        File.CreateSymbolicLink(Path.Combine(Root, "m1/backup.key"), "/only/on/the/host");
+        Directory.CreateSymbolicLink(Path.Combine(Root, "m1/authorities"), "../ca");
 
-        string differences = await CopyToNewHostAsync(steps, $"{Unpack} -p && diff -r /etc/etcd ../it*/m1 2>&1");
+        string differences = await CopyToNewHostAsync(
+            steps, $"{Unpack} -p && diff -r --no-dereference /etc/etcd ../it*/m1");
 
         Assert.Empty(differences.Trim());
-        Assert.Equal("shared", await File.ReadAllTextAsync(Path.Combine(OnNewHost, "backup.key")));
         Assert.True(File.GetUnixFileMode(Path.Combine(OnNewHost, "für S3/.login")).HasFlag(UnixFileMode.GroupExecute));
     }
 
@@ -47,12 +47,12 @@ public sealed partial class InitSpec
     public async Task Folder_with_an_unreadable_file_is_not_copied_in_part()
     {
         string steps = Init("--member m1=a");
-        File.CreateSymbolicLink(Path.Combine(Root, "m1/unmounted.key"), "../missing");
+        using var locked = File.Open(Path.Combine(Root, "m1/peer.pem"), FileMode.Open, FileAccess.Read, FileShare.None);
 
         string output = await CopyToNewHostAsync(steps, $"{Unpack} && echo started");
 
         Assert.Empty(Directory.GetFiles(OnNewHost));
-        Assert.Contains("unmounted.key", output, StringComparison.Ordinal);
+        Assert.Contains("m1/peer.pem", output, StringComparison.Ordinal);
         Assert.DoesNotContain("started", output, StringComparison.Ordinal);
     }
 
@@ -65,6 +65,16 @@ public sealed partial class InitSpec
         await CopyToNewHostAsync(steps, Unpack);
 
         Assert.Equal(Read("m1/etcd.conf"), await File.ReadAllTextAsync(Path.Combine(OnNewHost, "etcd.conf")));
+    }
+
+    [Fact]
+    public async Task Folder_with_the_slash_that_a_shell_completes_is_packed()
+    {
+        string steps = Init("--member m1=a").Replace("/m1'", "/m1/'", StringComparison.Ordinal);
+
+        await CopyToNewHostAsync(steps, Unpack);
+
+        Assert.True(File.Exists(Path.Combine(OnNewHost, "etcd.conf")));
     }
 
     [Fact]
