@@ -209,9 +209,9 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
     {
         var holder = new Holder(member.Name, IsMember: true);
         var (shared, own) = model is null ? ([], []) : Inheritance.Hosts(member, model);
-        CertificateFile[] lost = Directory.Exists(Path.Combine(root, member.Name))
-            ? []
-            : [.. Domain.Ledger.All.Where(one => one.Holder == holder && one.Hosts.Contains(member.Host))];
+
+        // The folder lacks the further names of this host if it was lost, or if a replacement is being taken back.
+        var earlier = Domain.Ledger.All.Where(one => one.Holder == holder && one.Hosts.Contains(member.Host)).ToArray();
         List<(string, string)> files = [];
         Add(TrustKind.Client, "server", user: null, [member.Host, "localhost", "127.0.0.1", .. shared, .. own]);
         Add(TrustKind.Peer, "peer", user: null, [.. member.SourceHosts, .. own]);
@@ -225,7 +225,7 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         void Add(TrustKind issuer, string kind, string? user, string[] hosts)
         {
             var authority = Domain.Authority(issuer);
-            var former = lost.Where(one => user is null && authority.IsIssuerOf(one)).SelectMany(one => one.Hosts);
+            var former = earlier.Where(one => user is null && authority.IsIssuerOf(one)).SelectMany(one => one.Hosts);
             var pair = authority.Issue(holder.Subject(user), [.. hosts, .. former, .. Names.Of(holder, kind)]);
             files.AddRange(FolderFiles.Pair(kind, pair));
         }

@@ -284,6 +284,19 @@ public sealed partial class InitSpec
     }
 
     [Fact]
+    public void Replacement_that_is_taken_back_restores_the_names_of_the_host()
+    {
+        Init("--member m1=a --member m2=b --san m2=192.0.2.1");
+        Init("replace m2=c");
+
+        Init("replace m2=b");
+
+        using X509Certificate2 server = Load("m2/server"), peer = Load("m2/peer");
+        Assert.True(server.MatchesHostname("192.0.2.1") && peer.MatchesHostname("192.0.2.1"));
+        Assert.False(server.MatchesHostname("c") || peer.MatchesHostname("c"));
+    }
+
+    [Fact]
     public void Standby_gets_the_settings_of_its_source_but_not_its_backup_or_token()
     {
         Init("--member m1=a");
