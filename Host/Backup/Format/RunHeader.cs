@@ -11,6 +11,9 @@ namespace ActorEtcd.Host.Backup.Format;
 /// </summary>
 internal sealed record RunHeader
 {
+    /// <summary>The <see cref="Term"/> of a follower's upload before it stops, which is no leader's run.</summary>
+    public const long NoTerm = 0;
+
     public required string Run { get; init; }
 
     public required string Timeline { get; init; }

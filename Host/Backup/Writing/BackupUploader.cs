@@ -343,8 +343,7 @@ internal sealed class BackupUploader(BackupContext context)
             var lastWrite = context.Feed.LastWrite.Index;
             if (_takeover.Passed(tips) is { } tip && !tips.Any(other => other.Tree == tip.Tree && other.End.Index >= lastWrite))
             {
-                // Term 0, so that this run is not taken for a leader's.
-                var runs = new RunWriter(context, term: 0, tip.Tree, tip.Tail);
+                var runs = new RunWriter(context, RunHeader.NoTerm, tip.Tree, tip.Tail);
                 if (!await runs.AppendAsync(lastWrite, cancellation).ConfigureAwait(false))
                 {
                     context.Log(

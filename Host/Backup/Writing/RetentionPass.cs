@@ -35,7 +35,7 @@ internal sealed class RetentionPass(BackupContext context, string directory)
             throw new BackupBrokenException(unreadable);
         }
 
-        if (found.Timelines.FirstOrDefault(timeline => timeline.Slices[^1].Run.Writer == head.Writer) is not { } own)
+        if (found.Timelines.FirstOrDefault(timeline => IsOwn(timeline, head, found.HasOneHistory)) is not { } own)
         {
             return null;
         }
@@ -111,6 +111,13 @@ internal sealed class RetentionPass(BackupContext context, string directory)
 
         return null;
     }
+
+    // Retention passes to the uploader that continues the timeline, unless that is a follower which then stops. On a
+    // full target the leader cannot overtake such a run, so nobody would free space. In a fork, it may be a copy's.
+    private static bool IsOwn(BackupTimeline timeline, RunHeader head, bool hasOneHistory) => timeline.Slices
+        .Select(static slice => slice.Run)
+        .LastOrDefault(run => run.Writer == head.Writer || run.Term != RunHeader.NoTerm || !hasOneHistory)
+        ?.Writer == head.Writer;
 
     // Only the header that records a step back shows that the times after this base were shown twice. A larger step ends the timeline.
     private static bool NeedsEarlierStep(BackupTimeline own, RunHeader run) => own.Slices

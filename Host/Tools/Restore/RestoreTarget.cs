@@ -70,7 +70,8 @@ internal sealed record RestoreTarget(long? Revision = null, DateTimeOffset? Time
     {
         var cause = doubt.Step is { By: var by }
             ? $"the backup's clock went {(by < TimeSpan.Zero ? "back" : "forward")} by {(long)by.Duration().TotalSeconds} s around that time"
-            : "the member that uploaded the next writes did not know when they were committed, as after a restart or a leader change";
+            : "the member that uploaded the next writes did not know when they were committed, "
+                + "as after a slow commit, a restart or a leader change";
         var states = (doubt.First?.Revision, doubt.Last?.Revision) switch
         {
             ({ } from, { } to) => $"a revision from {from} to {to}{(from == to ? ", but a change without a revision, such as of a lease or a user, is in doubt" : "")}",

@@ -57,6 +57,27 @@ public sealed class RetentionPassSpec : IAsyncLifetime
         AssertKeptFrom(0);
     }
 
+    [Theory]
+    [InlineData(0, "own", 2)]
+    [InlineData(0, "next", 2)]
+    [InlineData(0, "deposed", 0)]
+    [InlineData(9, "own", 0)]
+    public async Task Next_run_ends_the_uploaders_passes_unless_a_stopping_follower_wrote_it(
+        int term, string uploader, int oldest)
+    {
+        await AddSuccessorAsync(term);
+        await PassAsync(head: uploader == "own" ? _runs[2] : _runs[2] with { Writer = uploader });
+        AssertKeptFrom(oldest);
+    }
+
+    [Fact]
+    public async Task Branch_that_a_stopping_follower_ends_is_not_called_the_uploaders_if_a_fork_is_possible()
+    {
+        await AddSuccessorAsync(term: 0);
+        Target.FlipBit(HeaderOf(await AddSiblingAsync(1)));
+        Assert.Null(await PassAsync());
+    }
+
     [Fact]
     public async Task Pass_without_an_old_enough_base_deletes_nothing()
     {
@@ -169,6 +190,21 @@ public sealed class RetentionPassSpec : IAsyncLifetime
         var sibling = _runs[run] with { Run = name, Writer = "other", PlansBase = false };
         await StoreAsync(sibling);
         return sibling;
+    }
+
+    /// <summary>An empty run of another uploader, after the last one.</summary>
+    private async Task AddSuccessorAsync(long term)
+    {
+        var end = (await _rig.TimelineAsync()).End;
+        await StoreAsync(_runs[2] with
+        {
+            Run = ObjectNames.NewRun(_runs[2].Run, "0123456789ab"),
+            Parent = new RunLink(_runs[2].Run, end),
+            Start = end,
+            Writer = "next",
+            Term = term,
+            PlansBase = false,
+        });
     }
 
     private Task<RetentionHold?> PassAsync(RunLink? newest = null, RunHeader? head = null, int hours = 1)

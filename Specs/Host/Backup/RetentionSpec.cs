@@ -72,6 +72,27 @@ public sealed class RetentionSpec
     }
 
     [Fact]
+    public async Task Full_target_is_freed_although_a_stopping_follower_has_continued_the_timeline()
+    {
+        var rig = new BackupRig { Retention = Hour }.Start(2);
+        await ChurnAsync(rig, 10);
+        var capacity = rig.Target.Names("/log/").Length;
+        rig.Target.Before = (verb, name) =>
+            verb == "PUT" && !name.Contains("/runs/", StringComparison.Ordinal) && IsFull()
+                ? throw new BackupException("no space left")
+                : Task.CompletedTask;
+        await rig.RunAsync(puts: 1);
+        await rig.Members[1].StopAsync(isGraceful: true);
+        Assert.Equal(rig.Members[1].Self.Value, (await rig.TimelineAsync()).Slices[^1].Run.Member);
+
+        await rig.RunAsync(20, Step);
+
+        await rig.AssertRestorableAsync();
+
+        bool IsFull() => rig.Target.Names("/log/").Length >= capacity;
+    }
+
+    [Fact]
     public async Task Zero_retention_deletes_nothing()
     {
         var rig = new BackupRig { Retention = TimeSpan.Zero }.Start();
