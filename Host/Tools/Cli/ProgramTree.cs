@@ -43,6 +43,7 @@ internal static class ProgramTree
                     new("rotate", "Replaces both CAs and all keys.", run: null),
                     new("pack", "Writes a member's files to a pipe.", run: null),
                     new("install", "Updates a host.", run: null, [.. TransferCommands.InstallFlags.Select(CtlFlag.Of)]),
+                    new("old-member", "Prints the id of a replaced member.", run: null),
                     new("script", "Prints 'init install' as a script for older hosts.", run: null),
                 ],
             },

@@ -16,15 +16,20 @@ internal sealed record CertificateFile(
 
     public bool IsAuthority => Issuer == $"CN={Holder.Name}";
 
+    public static CertificateFile Of(X509Certificate2 one, string location)
+    {
+        var addresses = CertificateNames.Addresses(one).Select(static address => address.ToString());
+        string[] hosts = [.. CertificateNames.DnsNames(one), .. addresses];
+        var (holder, key) = (Holder.Of(one.SubjectName), one.GetPublicKeyString());
+        return new(location, one.ExportCertificatePem(), one.SerialNumber, one.Issuer, holder, hosts, key);
+    }
+
     public static CertificateFile Read(string path)
     {
         try
         {
             using var one = X509Certificate2.CreateFromPem(File.ReadAllText(path));
-            var addresses = CertificateNames.Addresses(one).Select(static address => address.ToString());
-            string[] hosts = [.. CertificateNames.DnsNames(one), .. addresses];
-            var (holder, key) = (Holder.Of(one.SubjectName), one.GetPublicKeyString());
-            return new(path, one.ExportCertificatePem(), one.SerialNumber, one.Issuer, holder, hosts, key);
+            return Of(one, path);
         }
         catch (CryptographicException)
         {

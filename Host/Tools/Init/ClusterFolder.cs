@@ -90,7 +90,6 @@ internal sealed partial class ClusterFolder(string root, DateTimeOffset now, int
         revocation.List(holder);
         Array.ForEach(lost, AddMember);
         WriteJoiner(member, MemberFolder.In(root).OrderBy(one => one.Name != member.Name).FirstOrDefault());
-        FolderFiles.Write(Domain.DueRemovals, (member.Name, "Step 1 of 'init replace' deletes this file."));
     }
 
     /// <summary>Lists the present members in the settings of each, and in the clients' endpoints.</summary>

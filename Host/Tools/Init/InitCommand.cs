@@ -35,6 +35,7 @@ internal static class InitCommand
 
         Each prints the remaining commands. None connects to a host. The printed commands use these:
         {TransferCommands.Usage}
+        {OldMember.Usage}
 
         """;
 
@@ -59,6 +60,11 @@ internal static class InitCommand
             if (arguments is ["pack" or "install" or "script", ..] and not [_, "--help" or "-h"])
             {
                 TransferCommands.Run(arguments);
+            }
+            else if (arguments is ["old-member", var folder, var formerUrl] && Console.IsInputRedirected)
+            {
+                var old = new OldMember(MemberFolder.At(folder), Console.Error);
+                Array.ForEach(await old.FindAsync(await Console.In.ReadToEndAsync(), formerUrl), Console.WriteLine);
             }
             else
             {

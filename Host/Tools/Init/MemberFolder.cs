@@ -25,7 +25,11 @@ internal sealed record MemberFolder(string Cluster, string Name)
         return [.. all.Where(one => !all.Any(one.IsCopyOf))];
     }
 
-    public static MemberFolder At(string path) => new(Path.GetDirectoryName(path) ?? "", Path.GetFileName(path));
+    public static MemberFolder At(string path)
+    {
+        var folder = Path.TrimEndingDirectorySeparator(path);
+        return new(Path.GetDirectoryName(folder) ?? "", Path.GetFileName(folder));
+    }
 
     public static bool IsPlainName(string file)
         => file.All(static one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-');

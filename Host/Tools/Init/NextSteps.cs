@@ -3,8 +3,6 @@ namespace ActorEtcd.Host.Tools.Init;
 /// <summary>What <c>init</c> prints: the remaining commands, each indented and ready to paste.</summary>
 internal sealed class NextSteps(string root)
 {
-    private const string NameColumn = "$3";
-    private const string PeerUrlColumn = "$4";
     private const string IfRemoved = "${removed:?finish step 1} && ";
     private const string MarkFormed = "/^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
 
@@ -82,7 +80,7 @@ internal sealed class NextSteps(string root)
             + $"If you meant another member, run 'init replace' with the former address of {member.Name} and skip its "
             + "steps.\nThen run 'init renew' and its steps.\n\n";
         return warning + Numbered([
-            RemoveStep(member, formerUrl, Quote(Path.Combine(domain.DueRemovals, member.Name))),
+            RemoveStep(member, formerUrl),
             CertificateSteps.ListsStep(others, guard: IfRemoved),
             .. JoinSteps(member, guard: IfRemoved + HostCommands.IfCurrent),
             steps.RestartStep("If the old machine's keys may have leaked, restart the members."),
@@ -108,10 +106,8 @@ internal sealed class NextSteps(string root)
         """;
 
     // A member has no name in that list until it has started.
-    private static string IdOf(string condition, string list = "etcdctl member list")
-        => $"\"$({list} | awk -F ', ' '{condition} {{ print $1 }}')\"";
-
-    private static string Is(string column, string value) => $"{column} == \"{value}\"";
+    private static string IdOf(PlannedMember member)
+        => $"\"$(etcdctl member list | awk -F ', ' '$4 == \"{member.PeerUrl}\" {{ print $1 }}')\"";
 
     private static string CheckFolder(PlannedMember added, string cluster)
         => HostCommands.CheckFolder(MemberFolder.In(cluster).Where(one => one.Name != added.Name));
@@ -130,22 +126,15 @@ internal sealed class NextSteps(string root)
               done
         """;
 
-    // The new member gets the old one's name, and perhaps its address. Without the marker, repeating this step would
-    // remove it too.
-    private string RemoveStep(PlannedMember member, string formerUrl, string marker)
-    {
-        var neverStarted = $"{Is(NameColumn, "")} && {Is(PeerUrlColumn, formerUrl)}";
-        return $"""
-            Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
-                {AsRoot}
-                {CheckFolder(member, root)}
-                members=$(etcdctl member list) || current=false
-                old={IdOf($"{Is(NameColumn, member.Name)} || {neverStarted}", "echo \"$members\"")}
-                removed=
-                {HostCommands.IfCurrent}if [ -n "$old" ] && [ -e {marker} ]; then etcdctl member remove "$old"; fi &&
-                  rm -f {marker} && removed=true
-            """;
-    }
+    private string RemoveStep(PlannedMember member, string formerUrl) => $"""
+        Remove the old member, if it is listed. Without a quorum, use 'actor-etcd recover' instead of these steps:
+            {AsRoot}
+            {CheckFolder(member, root)}
+            removed=
+            {HostCommands.IfCurrent}old=$(etcdctl member list |
+              actor-etcd init old-member {Quoted(member.Name)} {Quote(formerUrl)}) &&
+              if [ -n "$old" ]; then etcdctl member remove "$old"; fi && removed=true
+        """;
 
     private string[] JoinSteps(PlannedMember member, string guard) =>
     [
@@ -159,7 +148,7 @@ internal sealed class NextSteps(string root)
         """,
         $"""
         Make it a voter. Repeat this until it has caught up, and you see "promoted in cluster":
-            etcdctl member promote {IdOf(Is(PeerUrlColumn, member.PeerUrl))}
+            etcdctl member promote {IdOf(member)}
         """,
         $"""
         Give clients and standbys {member.ClientUrl}, and let a member that loses its disk find it:

@@ -27,7 +27,7 @@ internal static class TransferCommands
         switch (arguments)
         {
             case ["pack", var folder, var host, var parts] when Console.IsOutputRedirected:
-                Pack(MemberFolder.At(Path.TrimEndingDirectorySeparator(folder)), host, parts);
+                Pack(MemberFolder.At(folder), host, parts);
                 break;
             case ["install", .. var rest] when Console.IsInputRedirected:
                 Install(rest);

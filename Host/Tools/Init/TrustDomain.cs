@@ -22,9 +22,6 @@ internal sealed class TrustDomain(string home, DateTimeOffset now, int days)
 
     public string Retired => Path.Combine(Current, "retired");
 
-    /// <summary>Has a marker for each replaced member, until the printed step removes it from the cluster.</summary>
-    public string DueRemovals => Path.Combine(Current, "to-remove");
-
     public CertificateLedger Ledger => new(Current);
 
     public (string Name, string Text) Serials => (CertificateLedger.SerialsFile, Ledger.SerialsText);

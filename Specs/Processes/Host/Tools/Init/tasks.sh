@@ -318,12 +318,20 @@ unmoved() {
   rm -r hosts/db_2
   init replace m2=typo
   mv printed mistyped
-  init replace m2=db_2; down=db_2 follow 1
+  init replace m2=db_2
+  cp -r cluster copy
+  down=db_2 follow 1
   if etcdctl member list | grep "$old"; then return 1; fi
   follow 2 3 4 5
   down=db_2 follow 1
+  rm -r cluster
+  mv copy cluster
   mv mistyped printed; follow 1
   etcdctl member list | grep ', m2,'
+
+  # A member that still runs is the old one again once its keys are revoked.
+  init replace 'm2=[fd00::4]'; follow 1
+  if etcdctl member list | grep ', m2,'; then return 1; fi
 }
 
 # The quorum needs the old member, so the cluster refuses its removal.
