@@ -40,7 +40,11 @@ internal sealed class InitTasks(ClusterFolder folder)
         folder.CheckFree([member, .. lost], replaced: replaces ? member.Name : null);
         Check([member, .. lost], present);
         AdoptLedger(inheritsLists: true);
-        var former = present.FirstOrDefault(one => one.Name == member.Name)?.Member ?? member;
+
+        // The folder has lost the old member's address if this command corrects a mistyped one.
+        var holder = new Holder(member.Name, IsMember: true);
+        var wasAtHost = folder.Domain.Ledger.All.Any(one => one.Holder == holder && one.Hosts.Contains(member.Host));
+        var former = wasAtHost ? member : present.FirstOrDefault(one => one.Name == member.Name)?.Member ?? member;
         if (replaces)
         {
             folder.ReplaceMember(member, lost);
@@ -50,7 +54,7 @@ internal sealed class InitTasks(ClusterFolder folder)
             Array.ForEach([.. lost, member], folder.AddMember);
         }
 
-        var skipped = replaces ? NoteOnMissingFolders(new Holder(member.Name, IsMember: true)) : "";
+        var skipped = replaces ? NoteOnMissingFolders(holder) : "";
         folder.UpdateAddresses();
         folder.EnsureAdmin();
         var note = present.Length > 0

@@ -7,21 +7,21 @@ using ActorEtcd.Host.Config;
 namespace ActorEtcd.Host.Tools.Init;
 
 /// <summary>
-/// <c>init old-member</c>, which finds the member that a replacement removes. Its successor gets the same name and
-/// perhaps the same address, so a repeated step would remove that too. But <c>init replace</c> has revoked the old
-/// member's keys, so a member that serves with valid ones is the successor.
+/// <c>init old-member</c>, which finds the member that a replacement removes. Its successor gets the same name, so a
+/// repeated step would remove that too. They differ in their address, or else only in their keys, which
+/// <c>init replace</c> has revoked for the old one.
 /// </summary>
 internal sealed class OldMember(MemberFolder folder, TextWriter notes)
 {
     public const string Usage = """
           etcdctl member list | actor-etcd init old-member DIR/MEMBER FORMER-PEER-URL
-              Print the id of a replaced member, unless it serves with valid keys. This connects to that member.
+              Print the id of a replaced member, but not its successor's. This may connect to that member.
         """;
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     /// <param name="list">The output of <c>etcdctl member list</c>.</param>
-    /// <param name="formerUrl">Finds a member that has never started, which has no name in the list.</param>
+    /// <param name="formerUrl">The old member's peer URL. If it has never started, it has no name in the list.</param>
     /// <returns>Empty if nobody is left to remove.</returns>
     public async Task<string[]> FindAsync(string list, string formerUrl)
     {
@@ -36,7 +36,12 @@ internal sealed class OldMember(MemberFolder folder, TextWriter notes)
         {
             var (id, name, peerUrls, clientUrls) = (row[0], row[2], row[3], row[4]);
             var neverStarted = name.Length == 0 && peerUrls == formerUrl;
-            if (neverStarted || (name == folder.Name && !await ServesWithValidKeysAsync(clientUrls)))
+            var isAtNewAddress = peerUrls != formerUrl && peerUrls == folder.Setting("INITIAL_ADVERTISE_PEER_URLS");
+            if (name == folder.Name && (isAtNewAddress || await ServesWithValidKeysAsync(peerUrls, clientUrls)))
+            {
+                await notes.WriteLineAsync($"{name} at {peerUrls} has the folder's address or keys, and stays.");
+            }
+            else if (name == folder.Name || neverStarted)
             {
                 ids.Add(id);
             }
@@ -47,15 +52,18 @@ internal sealed class OldMember(MemberFolder folder, TextWriter notes)
         static bool IsMemberRow(string[] row) => row is [_, "started" or "unstarted", _, _, _, ..];
     }
 
-    private async Task<bool> ServesWithValidKeysAsync(string clientUrls)
+    private async Task<bool> ServesWithValidKeysAsync(string peerUrls, string clientUrls)
     {
+        // Clients may get a name that the workstation lacks. Members of init serve them on the port before the peers'.
+        var direct = new UriBuilder(peerUrls.Split(',')[0]);
+        direct.Port--;
+        var advertised = clientUrls.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(url => new Uri(url));
         var ledger = TrustDomain.Of(folder.Cluster, DateTimeOffset.UtcNow, days: 1).Ledger;
-        foreach (var url in clientUrls.Split(',', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var url in advertised.Append(direct.Uri).Distinct())
         {
-            if (await CertificateAtAsync(new Uri(url)) is { } shown
+            if (await CertificateAtAsync(url) is { } shown
                 && shown.Holder == new Holder(folder.Name, IsMember: true) && !ledger.IsRevoked(shown))
             {
-                await notes.WriteLineAsync($"{folder.Name} at {url} already has valid keys, so it stays a member.");
                 return true;
             }
         }
@@ -82,6 +90,8 @@ internal sealed class OldMember(MemberFolder folder, TextWriter notes)
         catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException
             or OperationCanceledException)
         {
+            var reason = deadline.IsCancellationRequested ? "no response" : failure.Message;
+            await notes.WriteLineAsync($"{folder.Name} does not serve at {url.Authority}: {reason}");
             return null;
         }
     }

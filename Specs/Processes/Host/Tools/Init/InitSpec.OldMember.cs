@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Tools.Init;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Processes.Host.Tools.Init;
@@ -44,8 +45,27 @@ public sealed partial class InitSpec
     }
 
     [Fact]
+    public async Task Successor_is_spared_although_it_advertises_an_address_that_the_workstation_cannot_reach()
+    {
+        Init(Loopbacks);
+        using var certificate = Load("m2/server");
+
+        Assert.Empty(await OldMemberAtAsync(new() { ServerCertificate = certificate }, isAdvertised: false));
+    }
+
+    [Fact]
+    public async Task Successor_at_a_new_address_is_spared_while_it_is_down()
+    {
+        Init(Loopbacks);
+        Init("replace m2=127.0.0.3");
+
+        Assert.Empty(await FindOldMemberAsync("b, started, m2, https://127.0.0.3:2380, , false"));
+    }
+
+    [Fact]
     public async Task Member_that_never_started_is_found_by_its_former_address()
     {
+        Init(Loopbacks);
         string list = $"a, unstarted, , https://127.0.0.1:2380, , true\nb, unstarted, , {FormerUrl}, , true\n";
 
         Assert.Equal(["b"], await FindOldMemberAsync(list));
@@ -60,11 +80,13 @@ public sealed partial class InitSpec
     private Task<string[]> FindOldMemberAsync(string list)
         => new OldMember(new MemberFolder(Root, "m2"), TextWriter.Null).FindAsync(list, FormerUrl);
 
-    private async Task<string[]> OldMemberAtAsync(SslServerAuthenticationOptions server)
+    private async Task<string[]> OldMemberAtAsync(SslServerAuthenticationOptions server, bool isAdvertised = true)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var found = FindOldMemberAsync($"b, started, m2, {FormerUrl}, https://{listener.LocalEndpoint}, false\n");
+        int port = ((IPEndPoint)listener.LocalEndpoint).Port;
+        string clientUrl = $"https://127.0.0.1:{(isAdvertised ? port : FreePorts.Next())}";
+        var found = FindOldMemberAsync($"b, started, m2, https://127.0.0.1:{port + 1}, {clientUrl}, false\n");
         using var connection = await listener.AcceptTcpClientAsync();
         await using var tls = new SslStream(connection.GetStream());
 
