@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using static System.IO.UnixFileMode;
 
-namespace ActorEtcd.Host.Tools.Init;
+namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>A member's whole folder as a tar archive, which a new host of any release can unpack.</summary>
 internal static class FolderArchive
