@@ -32,6 +32,8 @@ internal static class DirectoryInspector
             : members is null ? Corrupt(membersFault!)
             : Quarantine.IsInterrupted(data) ? Corrupt("a crash interrupted the quarantine of its files")
             : Verify(data, metadata, members, hasSegmentFiles, skipsSummarized);
+        var stored = IncarnationFile.Read(data);
+        var incarnations = stored?.Own.DirectoryId == metadata?.DirectoryId ? stored : null;
         return state with
         {
             ClusterId = state.Condition == DirectoryCondition.Empty ? null : clusterId,
@@ -41,7 +43,8 @@ internal static class DirectoryInspector
             HasLostLog = data.HasLostLog,
             RenamedByEtcd = state.Condition == DirectoryCondition.Corrupt && data.Files.Exists(EtcdLeftover.PathIn(data)) ? EtcdRepairs.FilesIn(data) : [],
             MemberIdsWhenForced = metadata?.MemberIdsWhenForced ?? 0,
-            IsForked = IncarnationFile.Read(data) is { Status: IncarnationStatus.Forked } table && table.Own.DirectoryId == metadata?.DirectoryId,
+            IsForked = incarnations?.Status == IncarnationStatus.Forked,
+            Dismissed = [.. incarnations?.Peers.Keys.Where(incarnations.HasDismissed) ?? []],
         };
     }
 
@@ -72,6 +75,7 @@ internal static class DirectoryInspector
             {
                 HasEntries = checkpoint is not null || entries > 0,
                 LogLacksSelf = fault is null && members.HasJoined && !InitialLog.CanForce(log.Outline, new MemberId(metadata.MemberId)),
+                SoleVoter = fault is null ? SoleVoterLog.Of(log.Outline, new MemberId(metadata.MemberId)) : null,
             };
             if (fault is not null || !hasSegmentFiles)
             {

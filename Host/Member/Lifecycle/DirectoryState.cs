@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorEtcd.Members;
 
 namespace ActorEtcd.Host.Member.Lifecycle;
@@ -31,6 +32,12 @@ internal sealed record DirectoryState(DirectoryCondition Condition, string Fault
     /// <summary>The member receives its log from the leader, and is no member at the end of what it has.</summary>
     public bool LogLacksSelf { get; init; }
 
+    /// <summary>Null unless the log is intact and makes this member the only voter.</summary>
+    public SoleVoterLog? SoleVoter { get; init; }
+
+    /// <summary>The peers that this member ignores, because they belong to another history.</summary>
+    public ImmutableArray<MemberId> Dismissed { get; init; } = [];
+
     /// <summary>The directory is marked as <see cref="Raft.Recovery.IncarnationStatus.Forked"/>.</summary>
     public bool IsForked { get; init; }
 
@@ -45,6 +52,14 @@ internal sealed record DirectoryState(DirectoryCondition Condition, string Fault
     /// member list, but does not serve.
     /// </summary>
     public bool IsNewClusterOfOne => !HasLostLog && Known is { Members.Count: 1 } && Known.Find(Self)?.Name.Length == 0;
+
+    /// <summary>Once started from this directory, the member serves without hearing from any peer.</summary>
+    public bool ServesAlone =>
+        SoleVoter is not null && !HasLostLog && Condition is DirectoryCondition.Intact or DirectoryCondition.Repairable;
+
+    /// <summary>The directory knows of no other member, present or removed.</summary>
+    public bool WasAlwaysAlone =>
+        !HasLostLog && Known is { } known && ForcedStartCheck.MemberIdsOf(known) == 1 && known.Find(Self) is not null;
 }
 
 /// <summary>The states of a data directory that start-up distinguishes.</summary>

@@ -217,8 +217,10 @@ internal sealed class MemberLifecycle(StartupSettings settings)
         ];
         var cluster = new RunningCluster(Tls, settings.SourceAddress);
 
-        // Taking a slow peer for a lost one would let a member that needs no other split the cluster.
-        var timeout = settings.ForceNewCluster || state.IsNewClusterOfOne ? JoinTimeout : ResponseTimeout;
+        // Taking a slow peer for a lost one would let a member that needs no other split the cluster. A cluster that
+        // has shrunk does not wait that long, because its flags may list machines that are gone.
+        var needsNoOther = settings.ForceNewCluster || state.IsNewClusterOfOne || (state.ServesAlone && state.WasAlwaysAlone);
+        var timeout = needsNoOther ? JoinTimeout : ResponseTimeout;
         var responses = await cluster.AskAllAsync(urls, timeout, cancellation).ConfigureAwait(false);
         if (responses.Length == 0 && timeout < JoinTimeout && settings.IsJoining && state.Condition is DirectoryCondition.Empty or DirectoryCondition.Remnants)
         {

@@ -17,13 +17,19 @@ internal sealed class StartDecider
 
     private readonly PeerMemberList[] _responses;
 
+    /// <summary>The responses that can show the directory to be outdated, even if the force flag was left on.</summary>
+    private readonly PeerMemberList[] _witnesses;
+
     private StartDecider(StartupSettings settings, DirectoryState state, PeerMemberList[] responses, Func<string, IPAddress[]> resolve)
     {
         _settings = settings;
         _state = state;
         _resolve = resolve;
-        _responses = responses;
-        _peers = [.. responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId)).OrderByDescending(static peer => peer.HasLeader)];
+        _witnesses = IsNewlyForced ? [] : [.. responses.Where(peer => peer.ClusterId == state.ClusterId)];
+
+        // A forced member takes neither data nor an identity from the peers that it is about to remove.
+        _responses = settings.ForceNewCluster ? [] : responses;
+        _peers = [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId)).OrderByDescending(static peer => peer.HasLeader)];
     }
 
     private bool KnowsItIsRemoved => _state.Known?.IsRemoved(_state.Self) == true;
@@ -33,12 +39,13 @@ internal sealed class StartDecider
 
     private OtherClusterCheck OtherClusters => new([.. _responses.Where(ListsThisMember)]);
 
-    /// <summary>Whether responses can affect the decision. An ordinary restart does not wait for any.</summary>
+    /// <summary>Whether responses can affect the decision. The restart of one of several voters waits for none.</summary>
     public static bool NeedsPeers(StartupSettings settings, DirectoryState state) => state.Condition switch
     {
         DirectoryCondition.Empty => !settings.ForceNewCluster,
         DirectoryCondition.Foreign => false,
-        DirectoryCondition.Intact => settings.ForceNewCluster || settings.IsJoining || state.HasLostLog || HasNeverServed(state),
+        DirectoryCondition.Intact =>
+            settings.ForceNewCluster || settings.IsJoining || state.HasLostLog || state.ServesAlone || HasNeverServed(state),
         _ => true,
     };
 
@@ -58,8 +65,7 @@ internal sealed class StartDecider
             return refusal;
         }
 
-        // A forced member takes neither data nor an identity from the peers that it is about to remove.
-        return new StartDecider(settings, state, settings.ForceNewCluster ? [] : peers, resolve).Decide();
+        return new StartDecider(settings, state, peers, resolve).Decide();
     }
 
     // A member publishes its name when it first has a quorum.
@@ -77,6 +83,7 @@ internal sealed class StartDecider
         _ when KnowsItIsRemoved => new StartDecision.Removed(),
         _ when _state.IsForked && !IsNewlyForced => new StartDecision.Refuse(HistoryConflict.ForkedReason),
         _ when HasNeverServed(_state) && OtherClusters.BeforeFirstLaunch(_settings, _state) is { } refusal => refusal,
+        _ when SoleVoterCheck.Refusal(_settings, _state, _witnesses) is { } refusal => refusal,
         DirectoryCondition.Intact => Restart(),
         DirectoryCondition.Repairable when _peers.Length > 0 => Restart(),
         _ => RecoverFromCorruption(),

@@ -35,11 +35,7 @@ internal static class StartWarnings
 
     private static string? IgnoredPeers(StartupSettings settings, DirectoryState state)
     {
-        var wasAlwaysAlone = state.Known is { } known
-            && ForcedStartCheck.MemberIdsOf(known) == 1
-            && known.Find(state.Self) is not null
-            && !state.HasLostLog;
-        return wasAlwaysAlone && settings.InitialCluster.Count > 1
+        return state.WasAlwaysAlone && settings.InitialCluster.Count > 1
             ? $"--initial-cluster has no effect: it lists {settings.InitialCluster.Count} members, but "
                 + $"{settings.DataDirectory} holds a cluster of one, which stays separate from them. To keep its "
                 + "keys, empty the others and add them with `etcdctl member add`. To discard its keys instead, stop "

@@ -55,6 +55,7 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         [SimBug.ServedDuringRecovery] = 10,
         [SimBug.AnyProcessAdmitted] = 16,
         [SimBug.RevokeAnnounced] = 55,
+        [SimBug.ResponsesIgnored] = 5,
     };
 
     /// <summary>A sample for the default tier, from seeds that the next spec rarely reaches.</summary>

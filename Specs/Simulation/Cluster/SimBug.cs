@@ -88,4 +88,7 @@ internal enum SimBug
 
     /// <summary>A new leader starts from a checkpoint that a renewal has cleared.</summary>
     LeaseCheckpointKept,
+
+    /// <summary>An older copy in which the member is the only voter starts whatever its peers respond.</summary>
+    ResponsesIgnored,
 }

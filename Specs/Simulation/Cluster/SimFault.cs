@@ -8,6 +8,7 @@ internal enum SimFault
     MessageDuplicated,
     MessageReordered,
     Reconnect,
+    ConnectionsDelayed,
     Partition,
     OneWayCut,
     Pause,

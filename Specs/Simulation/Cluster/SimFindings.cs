@@ -33,6 +33,7 @@ internal static class SimFindings
         SimBug.ServedAfterTimer or SimBug.ServedDuringRecovery => "without the data and users",
         SimBug.AnyProcessAdmitted => "has all its data but is in log recovery",
         SimBug.CheckOutlivesList => "passed the strict check",
+        SimBug.ResponsesIgnored => "both lead in term|without the committed entry|differs from another member's",
         _ => throw new ArgumentOutOfRangeException(nameof(bug), bug, "name the invariant that catches this bug"),
     };
 }

@@ -194,7 +194,8 @@ internal sealed class SimMember
         Known = start.Known;
         _isRecovering = start.Directory.HasLostLog;
         Disk.Begin();
-        IsFork = World.Force.IsLeftBehind(this) || (!_isRecovering && World.Operator.IsFork(this, start));
+        IsFork = World.Force.IsLeftBehind(this) || (!_isRecovering && World.Operator.IsFork(this, start, _startup.Responses));
+        World.Network.Started(this);
         World.Invariants.Started(this);
         World.Trace($"{Number + 1} starts run {RunNumber}");
         ThreadStarting = this;

@@ -13,6 +13,7 @@ internal sealed class SimNetwork(SimWorld world)
 {
     private readonly HashSet<(int From, int To)> _cut = [];
     private readonly Dictionary<(int From, int To), (TimeSpan LastArrival, int Connection)> _links = [];
+    private readonly Dictionary<int, TimeSpan> _unreachableUntil = [];
 
     public void Cut(int from, int to) => _cut.Add((from, to));
 
@@ -25,9 +26,24 @@ internal sealed class SimNetwork(SimWorld world)
         }
     }
 
-    public bool Connects(int one, int other) => !_cut.Contains((one, other)) && !_cut.Contains((other, one));
+    public bool Connects(int one, int other) => Carries(one, other) && Carries(other, one);
 
-    public void Heal() => _cut.Clear();
+    public void Heal()
+    {
+        _cut.Clear();
+        _unreachableUntil.Clear();
+    }
+
+    /// <summary>The member has asked its peers and started. Peers that back off between dials reach it only later.</summary>
+    public void Started(SimMember member)
+    {
+        double rate = world.Settings.LateConnectionRate;
+        if (rate > 0 && !world.IsHealed && world.Random.NextDouble() < rate)
+        {
+            world.Count(SimFault.ConnectionsDelayed);
+            _unreachableUntil[member.Number] = world.Now + (2 * SimMember.ElectionTimeout * world.Random.NextDouble());
+        }
+    }
 
     /// <summary>What is under way on the old connection is lost or comes late, behind what the new one carries.</summary>
     public void Reconnect(int from, int to)
@@ -65,7 +81,7 @@ internal sealed class SimNetwork(SimWorld world)
 
         SimLetter letter = Encode(from, to, path, message, sender);
         world.Mix(Crc32C.Compute(letter.Bytes));
-        if (_cut.Contains((from.Number, to.Number)) || (!world.IsHealed && world.Random.NextDouble() < world.Settings.LossRate))
+        if (!Carries(from.Number, to.Number) || (!world.IsHealed && world.Random.NextDouble() < world.Settings.LossRate))
         {
             world.Count(SimFault.MessageLost);
             return;
@@ -79,6 +95,8 @@ internal sealed class SimNetwork(SimWorld world)
             Deliver(letter);
         }
     }
+
+    private bool Carries(int from, int to) => !_cut.Contains((from, to)) && _unreachableUntil.GetValueOrDefault(to) <= world.Now;
 
     private static SimLetter Encode(SimMember from, SimMember to, ActorPath path, object message, IActorRef? sender)
     {

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft;
 using ActorEtcd.Raft.Recovery;
@@ -89,6 +90,9 @@ internal sealed class SimOperator(SimWorld world)
         else if (IsRemembered(member, byLearners: HasGrown || backup.WasSoleVoter))
         {
             bool mayFork = HasGrown && member.Number == 0 && world.Random.Next(2) == 0;
+
+            // The guarantees advise this state, and all members in the flags.
+            member.IsJoining |= mayFork && backup.WasSoleVoter && world.Random.Next(2) == 0;
             Corrupt(member, mayFork ? backup.WasSoleVoter ? SimFault.RolledBack : SimFault.Wiped : Mistakes[world.Random.Next(Mistakes.Length)], backup);
         }
     }
@@ -115,9 +119,11 @@ internal sealed class SimOperator(SimWorld world)
     public void GiveUp() => Victim = null;
 
     /// <summary>Whether the member starts from a directory in which it is the only voter, although the cluster has others.</summary>
-    public bool IsFork(SimMember member, MemberStart start)
+    /// <param name="responses">If a peer has named the present voters, the guarantees make no exception for the member.</param>
+    public bool IsFork(SimMember member, MemberStart start, PeerMemberList[] responses)
     {
-        bool isFork = member == Victim && !IsAlone && (member.IsFork || world.Changes.Voters > 1)
+        bool wasWarned = world.Changes.Voters > 1 && responses.Any(ListsPresentMembers);
+        bool isFork = member == Victim && !IsAlone && !wasWarned && (member.IsFork || world.Changes.Voters > 1)
             && (RaftSafety.StartsAlone(member.Disk.Durable.ToRecovered(), member.Id) || (member.Disk.Durable.LastIndex == 0 && start.Entries.Length == 1));
         if (isFork)
         {
@@ -138,6 +144,10 @@ internal sealed class SimOperator(SimWorld world)
     }
 
     private static bool IsSoleVoterOnDisk(SimMember member) => RaftSafety.ConfigurationOf(member.Disk.Durable.ToRecovered()).IsSoleVoter(member.Id);
+
+    private bool ListsPresentMembers(PeerMemberList peer) =>
+        peer.Members.Select(static member => (member.Id, member.IsLearner))
+            .SequenceEqual(world.Changes.Table.Members.Values.Select(static member => (member.Id, member.IsLearner)));
 
     private bool HasRecovered(SimMember victim) => victim is { IsFork: false, Node: not null, Raft: { Recovery: null } s }
         && s.Log.DurableIndex > _commitAtMistake && s.Log.AppliedIndex > _commitAtMistake && IsRemembered(victim, byLearners: false);

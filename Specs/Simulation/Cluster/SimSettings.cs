@@ -49,6 +49,9 @@ internal sealed record SimSettings
     /// <summary>The fraction of crashes that peers notice at once, as when only the process dies. The others are silent.</summary>
     public double ResetRate { get; init; }
 
+    /// <summary>The fraction of starts after which the peers need a while to connect to the member.</summary>
+    public double LateConnectionRate { get; init; }
+
     /// <summary>Replaces the random faults; it runs the world itself.</summary>
     public Action<SimWorld>? Script { get; init; }
 
@@ -69,7 +72,8 @@ internal sealed record SimSettings
 
     /// <summary>Whether the <see cref="SimOperator"/> takes part. Only the strict check keeps changes from taking away the intact members.</summary>
     public bool HasOperator => (Spares == 0 || StrictReconfigurationCheck) && Seed % 3 != 0
-        && Bug is SimBug.None or SimBug.ServedAfterTimer or SimBug.ServedDuringRecovery or SimBug.AnyProcessAdmitted;
+        && Bug is SimBug.None or SimBug.ServedAfterTimer or SimBug.ServedDuringRecovery or SimBug.AnyProcessAdmitted
+            or SimBug.ResponsesIgnored;
 
     /// <summary>Whether <see cref="SimForce"/> takes part.</summary>
     public bool HasForce { get; init; }
@@ -95,6 +99,7 @@ internal sealed record SimSettings
         SimBug.OlderTermCommitted => new SimSettings { Seed = seed, IsFifo = true, AppendBytesMax = 40, Script = SimFigure8.Run },
         SimBug.LeaseRestarted => SimLeaseFailover.WithoutLateHolders(seed),
         SimBug.LeaseCheckpointKept => SimLeaseFailover.Settings(seed),
+        SimBug.ResponsesIgnored => Growth(seed),
         SimBug.VoteForgotten => SplitVotes(seed),
         SimBug.CheckOutlivesList => new SimSettings { Seed = seed, Members = 2, Spares = 3, FaultInterval = TimeSpan.FromSeconds(3) },
         SimBug.UnstoredAnnounced or SimBug.ReadIgnoresAnnouncements or SimBug.RevokeAnnounced => Zones(seed),
@@ -154,6 +159,7 @@ internal sealed record SimSettings
         FaultInterval = TimeSpan.FromMilliseconds(500),
         ThinkMax = TimeSpan.FromMilliseconds(400),
         RestartMax = TimeSpan.FromSeconds(1),
+        LateConnectionRate = 0.25,
     };
 
     /// <summary>A random run with the time and the spare members to be forced and to grow again.</summary>
@@ -219,6 +225,7 @@ internal sealed record SimSettings
             QuotaBytes = random.Next(4) == 0 ? random.Next(1_800, 5_000) : long.MaxValue / 2,
             HasUsers = random.Next(3) == 0,
             ResetRate = 0.5,
+            LateConnectionRate = 0.25,
         };
     }
 }

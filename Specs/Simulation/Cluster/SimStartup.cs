@@ -18,6 +18,9 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
     /// <summary>Those of the latest start.</summary>
     public StartupSettings? Flags { get; private set; }
 
+    /// <summary>What the peers responded at the latest start.</summary>
+    public PeerMemberList[] Responses { get; private set; } = [];
+
     /// <returns>Null if the member refused to start or lost power meanwhile.</returns>
     public (MemberStart Start, IncarnationFile Incarnations)? Run()
     {
@@ -78,7 +81,9 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
                 member.HasLostLog || member.Disk.IsRotten || member.Disk.IsSuspect
                 || state.Condition is DirectoryCondition.Empty or DirectoryCondition.Remnants or DirectoryCondition.Intact,
                 $"member {member.Number + 1} rejects a directory that only crashes have touched: {state.Fault}");
-            return StartDecider.Decide(settings, state, Responses());
+            Responses = [.. AskPeers()];
+            state = world.Settings.Bug == SimBug.ResponsesIgnored ? state with { SoleVoter = null } : state;
+            return StartDecider.Decide(settings, state, Responses);
         }
         catch (SimPowerLostException)
         {
@@ -99,7 +104,7 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
     }
 
     // The first member of a grown cluster has no peer in its flags, and no flag lists the members that a forced one has left behind.
-    private IEnumerable<PeerMemberList> Responses() => world.Members
+    private IEnumerable<PeerMemberList> AskPeers() => world.Members
         .Where(peer => member.IsJoining || world.Settings.Members > 1 || world.Force.HasFlag(member))
         .Where(peer => !world.Force.IsLeftBehind(peer) || world.Force.IsLeftBehind(member))
         .Where(peer => peer.Id != member.Id && peer.IsUp && peer.PausedUntil <= world.Now && world.Network.Connects(member.Number, peer.Number))

@@ -16,6 +16,7 @@ public sealed class StartDeciderSpec
     private const string KeepsData = "^refuse(?!.*directory away).*no quorum of other members";
     private const string Foreign = "^refuse.*would split.*another cluster.*move the data directory away";
     private const string Splits = "^refuse.*would split.*Start without the flag";
+    private const string Outdated = "^refuse.*is older than its cluster.*move the data directory away";
     private const string MovesWal = "^refuse.*move the data directory and the --wal-dir away";
 
     private static readonly ActorEtcd.Members.Member Unstarted = A with { Name = string.Empty };
@@ -48,6 +49,12 @@ public sealed class StartDeciderSpec
     private static readonly DirectoryState NeverServed = Intact with { Known = MemberTable.Of(ClusterId, [Unstarted, B, C]) };
     private static readonly DirectoryState Alone = Intact with { Known = MemberTable.Of(ClusterId, [A]) with { Removed = [B.Id, C.Id] }, MemberIdsWhenForced = 3 };
 
+    private static readonly DirectoryState Single = Intact with { Known = MemberTable.Of(ClusterId, [A]), SoleVoter = new([], []) };
+    private static readonly DirectoryState Shrunk = Single with { Known = Alone.Known };
+    private static readonly DirectoryState WithLearner = Single with { SoleVoter = new([B.Id], []) };
+    private static readonly PeerMemberList OfTwo = Leaderless(From(B)) with { Members = [A, B] };
+    private static readonly PeerMemberList OfLearner = OfTwo with { Members = [A, B with { IsLearner = true }] };
+
     private static readonly PeerMemberList InPair = From(B) with { Members = [A, B], HasArbiter = true };
 
     private static readonly Dictionary<string, (StartupSettings Settings, DirectoryState State, PeerMemberList[] Peers, string Expected)> Table = new()
@@ -79,6 +86,29 @@ public sealed class StartDeciderSpec
         ["intact, recovering"] = (New, Intact with { HasLostLog = true }, Quorum(A), "^restart with the peers' list$"),
         ["intact, recovering, forced"] = (Forced, Intact with { HasLostLog = true }, [], "^restart$"),
         ["intact, recovering, forced, no data yet"] = (Forced, Intact with { HasLostLog = true, HasEntries = false }, [], "^refuse.*not finished"),
+        ["only voter, no peer"] = (Existing, Single, [], "^restart$"),
+        ["only voter, the cluster has grown"] = (Existing, Single, Quorum(A), Outdated),
+        ["only voter, the cluster has grown, new"] = (New, Single, Quorum(A), Outdated),
+        ["only voter, the cluster has grown and removed it"] = (Existing, Single, Quorum(), Outdated),
+        ["only voter, the cluster has grown and replaced it"] = (Existing, Single, Quorum(Successor), "^quarantine, join successor$"),
+        ["only voter, the second voter has no leader"] = (Existing, Single, [OfTwo], Outdated),
+        ["only voter, a learner was added"] = (Existing, Single, [OfLearner], Outdated),
+        ["only voter, its learner responds"] = (Existing, WithLearner, [OfLearner], "^restart$"),
+        ["only voter, its learner was promoted"] = (Existing, WithLearner, [OfTwo], Outdated),
+        ["only voter, corrupt segment, the cluster has grown"] =
+            (Existing, Single with { Condition = DirectoryCondition.Repairable }, Quorum(A), Outdated),
+        ["only voter, corrupt, the cluster has grown"] =
+            (Existing, Single with { Condition = DirectoryCondition.Corrupt }, Quorum(A), "^quarantine, recover A$"),
+        ["only voter so far, recovering"] = (Existing, Single with { HasLostLog = true }, Quorum(A), "^restart with the peers' list$"),
+        ["only voter, restored, the former cluster responds"] = (Existing, Single, [.. Quorum(A).Select(Restored)], "^restart$"),
+        ["only voter, forced"] = (Forced, Single, [OfTwo], "^restart$"),
+        ["only voter, flag left on"] = (Forced, Single with { MemberIdsWhenForced = 1 }, [OfTwo], Outdated),
+        ["only voter, a dismissed peer responds"] = (Existing, Single with { Dismissed = [B.Id] }, [OfTwo], "^restart$"),
+        ["only voter, a dismissed peer has a leader"] = (Existing, Single with { Dismissed = [B.Id] }, Quorum(A), Outdated),
+        ["shrunk, removed members respond"] = (Existing, Shrunk, Quorum(A, Founder("d")), "^restart$"),
+        ["shrunk, the members file lags"] =
+            (Existing, Intact with { SoleVoter = new([], [B.Id, C.Id]) }, Quorum(A, Founder("d")), "^restart$"),
+        ["shrunk, the cluster has grown again"] = (Existing, Shrunk, [OfTwo with { Members = [A, Founder("d")] }], Outdated),
         ["corrupt, quorum"] = (New, Corrupt, Quorum(A), "^quarantine, recover A$"),
         ["corrupt, quorum, no identity left"] = (New, new(DirectoryCondition.Corrupt, "bad file"), Quorum(A), "^quarantine, recover A$"),
         ["corrupt, quorum, another member's WAL"] = (New, Corrupt with { Self = B.Id, Name = null }, Quorum(A), "^refuse.*--wal-dir"),
