@@ -8,8 +8,12 @@ namespace ActorEtcd.Persistence.Files;
 /// another directory that appears at the same path is never touched. A directory that is emptied in place, such as a mount point,
 /// is recognized by its lock file. Once anything is found replaced, every call on them fails.
 /// <para>Other directories, and all directories on the portable path, are accessed by path.</para>
+/// <para>
+/// Segments reach the disk only through the virtual members, which the cluster simulator overrides. The published
+/// program has no subclass, so its compiler calls them directly.
+/// </para>
 /// </summary>
-internal sealed class PinnedDirectories : IDisposable
+internal class PinnedDirectories : IDisposable
 {
     private const string Stopped = "the member has stopped";
 
@@ -45,18 +49,45 @@ internal sealed class PinnedDirectories : IDisposable
     }
 
     /// <summary>Whether Windows' <see cref="SharingRules"/> apply.</summary>
-    public bool IsPortable { get; private init; } = !Os.IsLinux;
+    public bool IsPortable { get; protected init; } = !Os.IsLinux;
 
     /// <summary>Whether fsyncs through this object do nothing (<c>--unsafe-no-fsync</c>). Each run of a member has its own object.</summary>
     public bool SkipsFsync { get; init; }
 
     /// <summary>Opens a file for reading and writing.</summary>
     /// <param name="mode"><see cref="FileMode.Open"/> or <see cref="FileMode.Create"/>; on the portable path, any.</param>
-    public SafeFileHandle Open(string path, FileMode mode) => ParentOf(path) is { } directory
+    public virtual SafeFileHandle Open(string path, FileMode mode) => ParentOf(path) is { } directory
         ? LinuxFiles.Open(directory, path, creates: mode == FileMode.Create)
         : OwnerOnly.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 
-    public void Rename(string from, string to)
+    /// <summary>Opens a file by its path, and needs no permission to write it.</summary>
+    public virtual SafeFileHandle OpenToRead(string path) =>
+        File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+
+    public virtual int Read(SafeFileHandle file, Span<byte> target, long offset) => RandomAccess.Read(file, target, offset);
+
+    public virtual void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset) =>
+        RandomAccess.Write(file, bytes, offset);
+
+    public virtual long GetLength(SafeFileHandle file) => RandomAccess.GetLength(file);
+
+    public virtual void SetLength(SafeFileHandle file, long length) => RandomAccess.SetLength(file, length);
+
+    /// <inheritdoc cref="SystemCalls.StartWriteback"/>
+    public virtual void StartWriteback(SafeFileHandle file, long offset, long length) =>
+        SystemCalls.StartWriteback(file, offset, length);
+
+    /// <inheritdoc cref="SystemCalls.DropCache"/>
+    public virtual void DropCache(SafeFileHandle file) => SystemCalls.DropCache(file);
+
+    public virtual void CreateDirectory(string directory) => DurableFiles.CreateDirectory(directory);
+
+    public virtual IEnumerable<string> List(string directory) => Directory.EnumerateFiles(directory);
+
+    /// <inheritdoc cref="Preallocation.FreeBytes"/>
+    public virtual long? FreeBytes(string directory) => Preallocation.FreeBytes(directory);
+
+    public virtual void Rename(string from, string to)
     {
         if (ParentOf(from) is { } source && ParentOf(to) is { } target)
         {
@@ -72,7 +103,7 @@ internal sealed class PinnedDirectories : IDisposable
         }
     }
 
-    public void Delete(string path)
+    public virtual void Delete(string path)
     {
         if (ParentOf(path) is { } directory)
         {
@@ -103,7 +134,7 @@ internal sealed class PinnedDirectories : IDisposable
     }
 
     /// <summary>A checked <c>fdatasync</c>.</summary>
-    public void FlushData(SafeFileHandle file)
+    public virtual void FlushData(SafeFileHandle file)
     {
         if (!SkipsFsync)
         {
@@ -120,7 +151,7 @@ internal sealed class PinnedDirectories : IDisposable
         }
     }
 
-    public void FlushDirectory(string directory)
+    public virtual void FlushDirectory(string directory)
     {
         var handle = HandleOf(directory);
         if (SkipsFsync)

@@ -1,3 +1,4 @@
+using ActorEtcd.Persistence.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorEtcd.Persistence.Segments;
@@ -9,17 +10,19 @@ internal static class FileBytes
 
     /// <summary>Reads the file page by page, with zeros for unreadable or missing pages.</summary>
     /// <param name="endOfUnreadable">Where the last unreadable page ends, or 0 if there is none.</param>
-    public static byte[] ReadWhatIsThere(string path, int length, out int endOfUnreadable)
+    public static byte[] ReadWhatIsThere(
+        string path, int length, out int endOfUnreadable, PinnedDirectories? files = null)
     {
+        files ??= PinnedDirectories.None;
         endOfUnreadable = 0;
         var bytes = new byte[length];
         try
         {
-            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            using var file = files.OpenToRead(path);
             for (var position = 0; position < length; position += PageBytes)
             {
                 var page = bytes.AsSpan(position, Math.Min(PageBytes, length - position));
-                if (!TryReadPage(file, page, position))
+                if (!TryReadPage(files, file, page, position))
                 {
                     endOfUnreadable = position + page.Length;
                 }
@@ -34,11 +37,11 @@ internal static class FileBytes
         return bytes;
     }
 
-    private static bool TryReadPage(SafeFileHandle file, Span<byte> page, long position)
+    private static bool TryReadPage(PinnedDirectories files, SafeFileHandle file, Span<byte> page, long position)
     {
         try
         {
-            return RandomAccess.Read(file, page, position) == page.Length;
+            return files.Read(file, page, position) == page.Length;
         }
         catch (IOException)
         {
@@ -48,12 +51,13 @@ internal static class FileBytes
     }
 
     /// <summary>Fills the target from the start of the file; throws <see cref="EndOfStreamException"/>.</summary>
-    public static void ReadExactly(SafeFileHandle file, Span<byte> target)
+    public static void ReadExactly(SafeFileHandle file, Span<byte> target, PinnedDirectories? files = null)
     {
+        files ??= PinnedDirectories.None;
         var position = 0;
         while (position < target.Length)
         {
-            var count = RandomAccess.Read(file, target[position..], position);
+            var count = files.Read(file, target[position..], position);
             if (count == 0)
             {
                 throw new EndOfStreamException($"the file ends at {position} of {target.Length} bytes");

@@ -244,7 +244,7 @@ internal sealed class FileSegment : Segment
         {
             // Not through the mapping, where an unreadable page would end the process.
             using var file = _disk.Files.Open(Path, FileMode.Open);
-            if (!_region.IsFile || SegmentFileCheck.Checksum(Path, file, info.Length) != info.Crc)
+            if (!_region.IsFile || SegmentFileCheck.Checksum(Path, file, info.Length, _disk.Files) != info.Crc)
             {
                 SegmentCheck.Verify(Path, GetSpan(), info);
             }
@@ -274,7 +274,7 @@ internal sealed class FileSegment : Segment
     {
         for (var at = from; at < to; at += pieceBytes)
         {
-            RandomAccess.Write(file, GetSpan()[at..Math.Min(at + pieceBytes, to)], at);
+            _disk.Files.Write(file, GetSpan()[at..Math.Min(at + pieceBytes, to)], at);
             try
             {
                 _disk.Flush(file);
@@ -318,7 +318,7 @@ internal sealed class FileSegment : Segment
 
         if (FlushedLength > 0)
         {
-            RandomAccess.SetLength(OpenToWrite(), FlushedLength);
+            _disk.Files.SetLength(OpenToWrite(), FlushedLength);
             return;
         }
 
@@ -349,7 +349,7 @@ internal sealed class FileSegment : Segment
         try
         {
             var segment = new FileSegment(info, path, capacity, disk.Allocate(path, capacity), file, disk);
-            FileBytes.ReadExactly(file, segment.GetSpan()[..info.Length]);
+            FileBytes.ReadExactly(file, segment.GetSpan()[..info.Length], disk.Files);
             SegmentCheck.Verify(path, segment.GetSpan()[..info.Length], info);
             segment.CloseIfPortable();
             return segment;
@@ -364,7 +364,7 @@ internal sealed class FileSegment : Segment
     private static SafeFileHandle OpenFile(SegmentInfo info, string path, SegmentDisk disk)
     {
         var file = disk.Files.Open(path, FileMode.Open);
-        var length = RandomAccess.GetLength(file);
+        var length = disk.Files.GetLength(file);
         if (length < info.Length)
         {
             file.Dispose();
@@ -373,7 +373,7 @@ internal sealed class FileSegment : Segment
 
         if (length > info.Length)
         {
-            RandomAccess.SetLength(file, info.Length);
+            disk.Files.SetLength(file, info.Length);
         }
 
         return file;

@@ -1,5 +1,4 @@
 using ActorEtcd.Persistence.Files;
-using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Store;
 using Microsoft.Win32.SafeHandles;
 
@@ -20,10 +19,10 @@ internal sealed class FileSegmentReceiver(PinnedDirectories files, SegmentInfo i
         try
         {
             _file ??= files.Open(_part, FileMode.Create);
-            RandomAccess.Write(_file, bytes, Received);
+            files.Write(_file, bytes, Received);
 
             // Otherwise the disk would idle during the transfer, and the network during the fsync.
-            SystemCalls.StartWriteback(_file, Received, bytes.Length);
+            files.StartWriteback(_file, Received, bytes.Length);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

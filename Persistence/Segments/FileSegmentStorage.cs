@@ -46,17 +46,22 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
     /// <param name="directory">The directory, which is created when missing.</param>
     /// <param name="flush">Fsyncs a segment's file; specs substitute one that fails.</param>
-    public FileSegmentStorage(string directory, Action<SafeFileHandle> flush)
+    /// <param name="files">The file system; by default the operating system's, by path.</param>
+    public FileSegmentStorage(string directory, Action<SafeFileHandle> flush, PinnedDirectories? files = null)
     {
         _directory = directory;
         _flush = flush;
-        DurableFiles.CreateDirectory(directory);
-        _lastId = Directory.EnumerateFiles(directory).Select(IdOf).DefaultIfEmpty(0).Max();
+        Files = files ?? PinnedDirectories.None;
+        Files.CreateDirectory(directory);
+        _lastId = Files.List(directory).Select(IdOf).DefaultIfEmpty(0).Max();
     }
 
     public RegionSweeper Sweeper { get; init; } = RegionSweeper.Shared;
 
-    public PinnedDirectories Files { get; init; } = PinnedDirectories.None;
+    public PinnedDirectories Files { get; init; }
+
+    /// <summary>Replaces mapped memory, which the cluster simulator cannot use. It is given the capacity.</summary>
+    public Func<int, SegmentMemory>? NewMemory { get; init; }
 
     /// <summary>While set, dropped segments are not spilled to disk. For the checkpoint's thread.</summary>
     public bool IsShortOfSpace { get; set; }
@@ -69,7 +74,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
     public bool HasUnverified => _segments.Any(static entry => entry.Value.IsUnverified);
 
-    private SegmentDisk Disk => new(Files, _flush, Sweeper) { Summaries = Summaries };
+    private SegmentDisk Disk => new(Files, _flush, Sweeper) { Summaries = Summaries, NewMemory = NewMemory };
 
     /// <summary>Bytes of the segments in use, and how many of them are only in memory.</summary>
     public (long Total, long Unflushed) Usage()
@@ -234,7 +239,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
         var named = manifest.AllSegments.Select(info => PathOf(info.Id)).ToHashSet();
         Summaries?.DeleteAllExcept(named);
-        var orphans = Directory.EnumerateFiles(_directory)
+        var orphans = Files.List(_directory)
             .Where(file => IdOf(file) > 0 && !named.Contains(file))
             .ToList();
         foreach (var orphan in orphans)
@@ -284,7 +289,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         return info;
     }
 
-    public byte[]? ReadDamaged(SegmentInfo info) => FileBytes.ReadWhatIsThere(PathOf(info.Id), info.Length, out _);
+    public byte[]? ReadDamaged(SegmentInfo info) => FileBytes.ReadWhatIsThere(PathOf(info.Id), info.Length, out _, Files);
 
     public void Mend(SegmentInfo info, ReadOnlyMemory<byte> content)
     {
@@ -298,7 +303,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         Writing(written, () =>
         {
             using var file = Files.Open(written, inPlace ? FileMode.OpenOrCreate : FileMode.Create);
-            RandomAccess.Write(file, content.Span, 0);
+            Files.Write(file, content.Span, 0);
             Files.FlushData(file);
             if (!inPlace)
             {
@@ -381,7 +386,7 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     {
         try
         {
-            SegmentFileCheck.Verify(path, info);
+            SegmentFileCheck.Verify(path, info, Files);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

@@ -9,19 +9,25 @@ internal readonly record struct SegmentDisk(PinnedDirectories Files, Action<Safe
 {
     public SegmentSummaries? Summaries { get; init; }
 
+    /// <inheritdoc cref="FileSegmentStorage.NewMemory"/>
+    public Func<int, SegmentMemory>? NewMemory { get; init; }
+
     /// <summary>Writable memory for the segment that has this path.</summary>
     public SegmentMemory Allocate(string path, int capacity) =>
-        Files.IsPortable ? new PortableMemory(capacity, Path.GetDirectoryName(path)!, Sweeper) : MappedRegion.Allocate(capacity, Sweeper);
+        NewMemory is not null ? NewMemory(capacity)
+        : Files.IsPortable ? new PortableMemory(capacity, Path.GetDirectoryName(path)!, Sweeper)
+        : MappedRegion.Allocate(capacity, Sweeper);
 
     /// <summary>The beginning of a file, to read.</summary>
     /// <param name="mayCopy">On the portable path, read the file instead of mapping it.</param>
     public SegmentMemory Load(string path, SafeFileHandle file, int length, bool mayCopy)
     {
-        if (!Files.IsPortable)
+        if (!Files.IsPortable && NewMemory is null)
         {
             return MappedRegion.OfFile(file, length, Sweeper);
         }
 
+        mayCopy &= Files.IsPortable;
         var memory = Allocate(path, mayCopy ? length : 0);
         if (mayCopy)
         {

@@ -1,5 +1,5 @@
 using System.Buffers;
-using ActorEtcd.Persistence.Platform;
+using ActorEtcd.Persistence.Files;
 using ActorEtcd.Store;
 using Microsoft.Win32.SafeHandles;
 
@@ -14,23 +14,23 @@ internal static class SegmentFileCheck
     /// Verifies the file on disk, after evicting it from the page cache. Throws <see cref="SegmentCorruptedException"/> or an I/O
     /// exception.
     /// </summary>
-    public static void Verify(string path, SegmentInfo info)
+    public static void Verify(string path, SegmentInfo info, PinnedDirectories files)
     {
-        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        SystemCalls.DropCache(file);
-        if (Checksum(path, file, info.Length) == info.Crc)
+        using var file = files.OpenToRead(path);
+        files.DropCache(file);
+        if (Checksum(path, file, info.Length, files) == info.Crc)
         {
             return;
         }
 
         // Read the file again to find the offset. If it is intact now, the corruption happened in transit and not on disk.
-        SystemCalls.DropCache(file);
+        files.DropCache(file);
         var bytes = new byte[info.Length];
-        FileBytes.ReadExactly(file, bytes);
+        FileBytes.ReadExactly(file, bytes, files);
         SegmentCheck.Verify(path, bytes, info);
     }
 
-    public static uint Checksum(string path, SafeFileHandle file, int length)
+    public static uint Checksum(string path, SafeFileHandle file, int length, PinnedDirectories files)
     {
         var chunk = ArrayPool<byte>.Shared.Rent(Math.Min(length, ChunkBytes));
         try
@@ -39,7 +39,7 @@ internal static class SegmentFileCheck
             for (var position = 0; position < length;)
             {
                 var wanted = Math.Min(chunk.Length, length - position);
-                var count = RandomAccess.Read(file, chunk.AsSpan(0, wanted), position);
+                var count = files.Read(file, chunk.AsSpan(0, wanted), position);
                 if (count == 0)
                 {
                     throw new SegmentCorruptedException(path, position, $"truncated: expected {length} bytes");
