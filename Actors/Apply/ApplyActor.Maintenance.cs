@@ -125,6 +125,7 @@ internal sealed partial class ApplyActor
         var clock = Context.System.Scheduler;
         var start = clock.HighResMonotonicClock;
         var isMore = false;
+        store.IsBeingCopied = _settings.IsSendingCheckpoint();
 
         // A slice ends with its rewrite, because the next may have to wait for a checkpoint.
         _pace.RunSlice(() => clock.HighResMonotonicClock, items => (isMore = store.RewriteSlice(items, UncopyableUpTo)) && store.IsRewriting);

@@ -36,6 +36,9 @@ public sealed record ApplySettings(long SnapshotCount)
     /// <summary>The memory that the events of one revision may take now.</summary>
     internal Func<long> SpareBytes { get; init; } = static () => long.MaxValue;
 
+    /// <summary>Whether a follower is catching up from this member's segments.</summary>
+    internal Func<bool> IsSendingCheckpoint { get; init; } = static () => false;
+
     /// <summary>Seeds the <see cref="CheckpointJitter"/>.</summary>
     internal MemberId Member { get; init; }
 

@@ -13,7 +13,7 @@ namespace ActorEtcd.Checkpoints;
 /// TakeCheckpoint         fsyncs the segments and has the log actor save the manifest; CheckpointFailed if the disk is full
 /// CheckpointSaved        deletes obsolete segments; CheckpointTaken
 /// CheckpointSaveFailed   CheckpointFailed; a checkpoint that used much disk space is retried rather than rewritten
-/// CheckpointReplaced     releases the state segments of the previous checkpoint
+/// CheckpointReplaced     deletes the segments of the previous state
 /// FillReserve            grows the disk reserve, with which a failed checkpoint is retried once
 /// </code>
 /// </summary>
@@ -127,7 +127,7 @@ internal sealed class CheckpointActor : UntypedActor
 
         (_saving, _request) = (null, null);
         Follow(manifest);
-        _storage.Retain(manifest.Store);
+        _storage.Retain(_durable.Store);
         Refill(shrinks: _settings.Space.IsLogShort);
         _log.Info("saved snapshot at index {0}, revision {1}", manifest.Index, manifest.Store.Revision);
         _requester.Tell(new CheckpointTaken(manifest.Index) { StateBytes = StateSegmentBytes(manifest) });
@@ -150,6 +150,9 @@ internal sealed class CheckpointActor : UntypedActor
         StateSegments.Drop(_unsaved?.Store.StateSegments ?? [], _storage);
         _unsaved = null;
         Follow(manifest);
+
+        // An idle member, or one that installs the next checkpoint at once, takes none of its own for a long time.
+        _storage.Retain(_durable.Store);
     }
 
     private void NotSaved(string reason)

@@ -6,15 +6,18 @@ using Akka.Event;
 namespace ActorEtcd.Checkpoints;
 
 /// <summary>
-/// Fetches a checkpoint's missing segments from a peer, one at a time, with a bounded window of chunks. It blocks on disk writes.
+/// The receiving end of a checkpoint transfer. It fetches the missing segments in order, with a bounded window of
+/// chunks, and blocks on disk writes.
 /// <code>
-/// FetchCheckpoint      replaces the transfer in progress; sends PinSegments to the source
-/// SegmentsPinned       requests the first segment
+/// FetchCheckpoint      replaces the fetch in progress; checks for disk space and sends PinSegments to the source
+/// SegmentsPinned       requests the chunks that have not arrived
 /// SegmentChunk         appends it and requests more; CheckpointFetched after the last
 /// SegmentUnavailable   CheckpointFetchFailed
-/// Timeout              retries from the current offset, a limited number of times
+/// Timeout              sends PinSegments again, a limited number of times
+/// EndFetch             ends the fetch in progress, and releases what the store has not taken over
 /// </code>
-/// Complete and partial segments of a failed transfer are reused by the next.
+/// A chunk that is late is never requested again, because on a slow link the copies would delay the next ones. The
+/// source responds in order, so a chunk is lost only if the response to a later PinSegments has arrived.
 /// </summary>
 internal sealed class SegmentFetchActor : UntypedActor, IWithTimers
 {
@@ -23,18 +26,17 @@ internal sealed class SegmentFetchActor : UntypedActor, IWithTimers
     private readonly ISegmentStorage _storage;
     private readonly SegmentTransferSettings _settings;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private SegmentTransfer? _transfer;
-    private long _lastTransfer;
+    private readonly IncomingCheckpoint _incoming;
+    private Fetch? _fetch;
 
-    // The segment being received, as the source describes it, and the requested length.
-    private SegmentInfo? _current;
-    private ISegmentReceiver? _receiver;
-    private int _requested;
+    /// <summary>Numbers each PinSegments. The requests for chunks carry the latest number.</summary>
+    private long _lastNumber;
 
     public SegmentFetchActor(ISegmentStorage storage, SegmentTransferSettings settings)
     {
         _storage = storage;
         _settings = settings;
+        _incoming = new IncomingCheckpoint(storage);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -49,16 +51,18 @@ internal sealed class SegmentFetchActor : UntypedActor, IWithTimers
             case FetchCheckpoint m:
                 Begin(m);
                 break;
-            case SegmentMessage m when _transfer is not null && m.Transfer == _transfer.Id:
-                OnResponse(m, _transfer);
+            case EndFetch:
+                End();
+                _incoming.Release();
                 break;
-            case SegmentMessage:
-                // A response to a transfer that is no longer active.
+            case SegmentMessage m when _fetch is { } fetch && m.Transfer >= fetch.FirstNumber:
+                OnResponse(m, fetch);
                 break;
-            case Timeout when _transfer is not null:
-                OnTimeout(_transfer);
+            case Timeout when _fetch is { } fetch:
+                OnTimeout(fetch);
                 break;
-            case Timeout:
+            case SegmentMessage or Timeout:
+                // It belongs to a fetch that has ended.
                 break;
             default:
                 Unhandled(message);
@@ -66,201 +70,225 @@ internal sealed class SegmentFetchActor : UntypedActor, IWithTimers
         }
     }
 
+    // The complete segments stay: the log may already name them. If it does not, the next start deletes them.
     protected override void PostStop()
     {
-        _receiver?.Abandon();
+        foreach (var segment in _incoming.Lacking)
+        {
+            segment.Abandon();
+        }
+
         base.PostStop();
     }
 
     private void Begin(FetchCheckpoint request)
     {
-        _transfer = new SegmentTransfer(++_lastTransfer, request, Sender);
-        _transfer.FindLacking(_storage);
-        if (_transfer.Lacking.Count == 0)
+        End();
+        var fetch = _fetch = new Fetch(request, Sender, _lastNumber + 1);
+        _incoming.Plan(request.Manifest.Store);
+        if (_incoming.Next is null)
         {
-            Finish(_transfer);
+            Finish(fetch);
+            return;
+        }
+
+        var needed = _incoming.Lacking.Sum(static segment => (long)segment.Unwritten) + request.Manifest.State.Length;
+        if (_storage.FreeBytes() is { } free && free < needed)
+        {
+            var reason = $"it needs {needed} bytes, and the data volume has {free} free; free space or enlarge it";
+            Fail(fetch, FetchFailure.NoSpace, reason);
             return;
         }
 
         _log.Info(
             "fetching {0} of the {1} segments of the checkpoint at {2}, {3} bytes",
-            _transfer.Lacking.Count,
+            _incoming.Lacking.Count,
             request.Manifest.Store.AllSegments.Count(),
             request.Manifest.Index,
-            _transfer.Lacking.Sum(info => (long)info.Length));
-        AskForPins(_transfer);
+            _incoming.Lacking.Sum(static segment => (long)segment.Info.Length - segment.Received));
+        AskForPins(fetch);
         Await();
     }
 
-    private void OnResponse(SegmentMessage response, SegmentTransfer transfer)
+    private void OnResponse(SegmentMessage response, Fetch fetch)
     {
         switch (response)
         {
-            case SegmentsPinned { Missing.Length: > 0 } m:
-                Fail(transfer, $"the source no longer has segment {m.Missing[0]}");
+            case SegmentsPinned { Missing: [var missing, ..] }:
+                Fail(fetch, FetchFailure.Unavailable, $"the source no longer has segment {missing}");
                 break;
-            case SegmentsPinned when !transfer.IsPinned:
-                transfer.IsPinned = true;
-                Writing(transfer, () => NextSegment(transfer));
+            case SegmentsPinned m when m.Transfer >= fetch.AwaitedNumber:
+                fetch.AwaitedNumber = null;
+                ForgetRequests();
+                Advance(fetch, default);
                 break;
             case SegmentChunk m:
-                OnChunk(m, transfer);
+                OnChunk(m, fetch);
                 break;
             case SegmentUnavailable m:
-                Fail(transfer, $"the source no longer has segment {m.Segment}");
+                Fail(fetch, FetchFailure.Unavailable, $"the source no longer has segment {m.Segment}");
                 break;
         }
     }
 
-    private void OnChunk(SegmentChunk chunk, SegmentTransfer transfer)
+    private void OnChunk(SegmentChunk chunk, Fetch fetch)
     {
-        // Skips chunks that follow a lost one, and duplicates caused by a retry.
-        if (_current is null || _receiver is null
-            || chunk.Segment != _current.Id || chunk.Offset != _receiver.Received || chunk.Bytes.IsEmpty)
+        fetch.Timeouts = 0;
+        var next = _incoming.Next!;
+        if (chunk.Segment != next.Info.Id || chunk.Offset != next.Received || chunk.Bytes.IsEmpty)
         {
-            return;
-        }
-
-        if (chunk.Bytes.Length > _current.Length - _receiver.Received)
-        {
-            Fail(transfer, $"the source sent more than the {_current.Length} bytes of segment {_current.Id}");
-            return;
-        }
-
-        transfer.Attempts = 0;
-        Await();
-        Writing(transfer, () =>
-        {
-            _receiver.Append(chunk.Bytes.Span);
-            if (_receiver.Received == _current.Length)
+            // An earlier chunk may be lost. Asking now costs a round trip instead of a timeout.
+            if (fetch.AwaitedNumber is null)
             {
-                Complete(transfer);
-            }
-            else
-            {
-                RequestMore(transfer);
-            }
-        });
-    }
-
-    private void NextSegment(SegmentTransfer transfer)
-    {
-        var next = transfer.Lacking.Peek();
-        if (_receiver is null || _current is null || !_current.HasSameContent(next))
-        {
-            _receiver?.Abandon();
-            _receiver = _storage.Receive(next);
-        }
-
-        _current = next;
-        _requested = _receiver.Received;
-        RequestMore(transfer);
-    }
-
-    private void Complete(SegmentTransfer transfer)
-    {
-        var (info, receiver) = (transfer.Lacking.Dequeue(), _receiver!);
-        var isLast = transfer.Lacking.Count == 0;
-        _receiver = null;
-        try
-        {
-            // The next segment's chunks arrive during the fsync.
-            if (!isLast)
-            {
-                NextSegment(transfer);
+                AskForPins(fetch);
             }
 
-            transfer.Own[info.Id] = receiver.Complete();
+            Await();
         }
-        catch
+        else if (chunk.Bytes.Length > next.Info.Length - next.Received)
         {
-            receiver.Abandon();
-            throw;
-        }
-
-        if (isLast)
-        {
-            Finish(transfer);
-        }
-        else if (transfer.Lacking.Count % ProgressSegments == 0)
-        {
-            _log.Info(
-                "{0} segments of the checkpoint at {1} remain to be fetched",
-                transfer.Lacking.Count,
-                transfer.Request.Manifest.Index);
-        }
-    }
-
-    private void RequestMore(SegmentTransfer transfer)
-    {
-        var ahead = Math.Min(_current!.Length, _receiver!.Received + (_settings.Window * _settings.ChunkBytes));
-        while (_requested < ahead)
-        {
-            var length = Math.Min(_settings.ChunkBytes, _current.Length - _requested);
-            transfer.Request.Source.Tell(new ReadSegmentChunk(transfer.Id, _current.Id, _requested, length));
-            _requested += length;
-        }
-    }
-
-    private void OnTimeout(SegmentTransfer transfer)
-    {
-        transfer.Attempts++;
-        if (transfer.Attempts >= _settings.AttemptsMax)
-        {
-            Fail(transfer, $"no response to {transfer.Attempts} consecutive requests");
-            return;
-        }
-
-        if (transfer.IsPinned)
-        {
-            _requested = _receiver!.Received;
-            RequestMore(transfer);
+            var reason = $"the source sent more than the {next.Info.Length} bytes of segment {next.Info.Id}";
+            Fail(fetch, FetchFailure.Corrupt, reason);
         }
         else
         {
-            AskForPins(transfer);
+            fetch.AwaitedNumber = null;
+            Advance(fetch, chunk.Bytes.Span);
         }
-
-        Await();
     }
 
-    private static void AskForPins(SegmentTransfer transfer) => transfer.Request.Source.Tell(
-        new PinSegments(transfer.Id, [.. transfer.Lacking.Select(info => info.Id)]));
-
-    private void Writing(SegmentTransfer transfer, Action write)
+    private void Advance(Fetch fetch, ReadOnlySpan<byte> bytes)
     {
         try
         {
-            write();
+            if (!bytes.IsEmpty)
+            {
+                _incoming.Next!.Append(bytes);
+            }
+
+            // The next segment's chunks arrive during the fsync.
+            RequestMore(fetch);
+            CompleteSegments(fetch);
         }
         catch (Exception cause) when (cause is SegmentWriteException or SegmentCorruptedException)
         {
-            // Discards the partial segment: it failed verification, or its state on disk is unknown.
-            _receiver?.Abandon();
-            _receiver = null;
-            Fail(transfer, cause.Message);
+            // The segment failed verification, or its state on disk is unknown.
+            _incoming.Next!.Abandon();
+            Fail(fetch, FailureOf(cause), cause.Message);
+            return;
+        }
+
+        if (_incoming.Next is null)
+        {
+            Finish(fetch);
+        }
+        else
+        {
+            Await();
         }
     }
 
-    private void Finish(SegmentTransfer transfer)
+    private static FetchFailure FailureOf(Exception cause) => cause switch
     {
-        End();
-        transfer.Requester.Tell(new CheckpointFetched(transfer.OwnManifest()));
+        SegmentWriteException { IsNoSpace: true } => FetchFailure.NoSpace,
+        SegmentWriteException => FetchFailure.Disk,
+        _ => FetchFailure.Corrupt,
+    };
+
+    private void CompleteSegments(Fetch fetch)
+    {
+        while (_incoming.Next is { } next && next.Received == next.Info.Length)
+        {
+            if (!_incoming.TryCompleteNext())
+            {
+                ForgetRequests();
+                RequestMore(fetch);
+            }
+            else if (_incoming.Lacking.Count is > 0 and var remaining && remaining % ProgressSegments == 0)
+            {
+                var index = fetch.Request.Manifest.Index;
+                _log.Info("{0} segments of the checkpoint at {1} remain to be fetched", remaining, index);
+            }
+        }
     }
 
-    private void Fail(SegmentTransfer transfer, string reason)
+    // The window spans segments, or the link would idle for a round trip after each.
+    private void RequestMore(Fetch fetch)
     {
-        End();
-        transfer.Requester.Tell(new CheckpointFetchFailed(transfer.Request.Manifest, reason));
+        var chunks = 0;
+        foreach (var segment in _incoming.Lacking.TakeWhile(_ => chunks < _settings.Window))
+        {
+            chunks += (segment.InFlight + _settings.ChunkBytes - 1) / _settings.ChunkBytes;
+            for (; chunks < _settings.Window && segment.Unrequested > 0; chunks++)
+            {
+                var offset = segment.Received + segment.InFlight;
+                var length = Math.Min(_settings.ChunkBytes, segment.Unrequested);
+                fetch.Request.Source.Tell(new ReadSegmentChunk(_lastNumber, segment.Info.Id, offset, length));
+                segment.InFlight += length;
+            }
+        }
     }
 
+    private void ForgetRequests()
+    {
+        foreach (var segment in _incoming.Lacking)
+        {
+            segment.InFlight = 0;
+        }
+    }
+
+    private void OnTimeout(Fetch fetch)
+    {
+        if (++fetch.Timeouts >= _settings.AttemptsMax)
+        {
+            var silence = fetch.Timeouts * _settings.ReplyTimeout;
+            Fail(fetch, FetchFailure.Timeout, $"no data has arrived from the source for {silence.TotalSeconds:0.#} s");
+            return;
+        }
+
+        AskForPins(fetch);
+        Await();
+    }
+
+    private void AskForPins(Fetch fetch)
+    {
+        _lastNumber++;
+        fetch.AwaitedNumber ??= _lastNumber;
+        fetch.Request.Source.Tell(
+            new PinSegments(_lastNumber, [.. _incoming.Lacking.Select(static segment => segment.Info.Id)]));
+    }
+
+    private void Finish(Fetch fetch)
+    {
+        End();
+        var request = fetch.Request;
+        fetch.Requester.Tell(new CheckpointFetched(request.Number, request.Manifest with { Store = _incoming.Local }));
+    }
+
+    private void Fail(Fetch fetch, FetchFailure failure, string reason)
+    {
+        End();
+        fetch.Requester.Tell(new CheckpointFetchFailed(fetch.Request.Number, fetch.Request.Manifest, failure, reason));
+    }
+
+    // An empty list ends the source's pins. If it is lost, they expire.
     private void End()
     {
-        _transfer = null;
+        _fetch?.Request.Source.Tell(new PinSegments(++_lastNumber, []));
+        _fetch = null;
         Timers.Cancel(nameof(Timeout));
     }
 
     private void Await() => Timers.StartSingleTimer(nameof(Timeout), Timeout.Instance, _settings.ReplyTimeout);
+
+    private sealed record Fetch(FetchCheckpoint Request, IActorRef Requester, long FirstNumber)
+    {
+        /// <summary>The first PinSegments since the last request for a chunk, while its response is awaited.</summary>
+        public long? AwaitedNumber { get; set; }
+
+        /// <summary>Consecutive timeouts without a chunk.</summary>
+        public int Timeouts { get; set; }
+    }
 
     private sealed class Timeout : INodeMessage
     {

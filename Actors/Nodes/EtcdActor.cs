@@ -249,7 +249,12 @@ internal sealed class EtcdActor : UntypedActor
             MayCompact = _settings.AutoCompaction.CompactsNearQuota,
         };
         var watchSettings = _settings.Watch with { SpareBytes = () => memory.SpareBytes };
-        var applySettings = _settings.Apply with { Member = _settings.Raft.Id, SpareBytes = watchSettings.SpareBytes };
+        var applySettings = _settings.Apply with
+        {
+            Member = _settings.Raft.Id,
+            SpareBytes = watchSettings.SpareBytes,
+            IsSendingCheckpoint = () => _status.IsSendingCheckpoint,
+        };
         var watch = Context.ActorOf(WatchHubActor.Props(views, watchSettings).WithDispatcher(Dispatcher), "watch");
         _lease = Context.ActorOf(
             LeaseActor.Props(

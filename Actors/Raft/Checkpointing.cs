@@ -21,7 +21,7 @@ internal static class Checkpointing
         var baseIndex = s.Log.BaseToKeep(manifest.Index, isAlone ? 0 : s.Settings.CatchUpEntries, s.Settings.CatchUpBytesMax);
 
         // A follower that is installing a checkpoint needs the entries after it. Without them it would install one after another.
-        // It ignores newer offers while it loads one, so it may need the entries after any that it was offered.
+        // It ignores newer offers until it has finished, so it may need the entries after any that it was offered.
         var bytesMax = Math.Max(s.Settings.CatchUpBytesMax, s.Settings.InstallCatchUpBytesMax);
         foreach (var progress in s.Leading?.Members ?? [])
         {
@@ -50,7 +50,7 @@ internal static class Checkpointing
         }
         else if (s.Install is { IsInstalling: true })
         {
-            fx.Add(new RaftEffect.Ignore(m, $"checkpoint {s.Install.Manifest.Index} is being installed"));
+            Continue(s, s.Install, m, fx);
         }
         else if (s.Log.Matches(manifest.Index, manifest.Term))
         {
@@ -58,16 +58,32 @@ internal static class Checkpointing
             Committing.CommitTo(s, manifest.Index, fx);
             Following.Accept(s, m.From, manifest.Index, fx);
         }
-        else if (s.Install?.Manifest.Index == manifest.Index && s.Install.Source == m.From)
+        else if (s.Install?.Source == m.From)
         {
-            fx.Add(new RaftEffect.Ignore(m, $"checkpoint {manifest.Index} is being fetched"));
+            Continue(s, s.Install, m, fx);
         }
         else
         {
-            s.Install = new CheckpointInstall(manifest, m.From, IsInstalling: false);
+            // A former leader may be gone, so a fetch from it is replaced. The segments that it has received are kept.
+            s.Install = new CheckpointInstall(manifest, m.From, IsInstalling: false) { OfferTerm = s.Term };
+            s.FetchIndex = manifest.Index;
             fx.Add(new RaftEffect.FetchCheckpoint(manifest, m.From));
         }
     }
+
+    /// <summary>Releases the fetched segments once this member has reached the checkpoint by any means.</summary>
+    public static void EndFetchIfReached(RaftState s, List<RaftEffect> fx)
+    {
+        if (s.FetchIndex > 0 && s.Log.CommitIndex >= s.FetchIndex && s.Install is not { IsInstalling: true })
+        {
+            (s.Install, s.FetchIndex) = (null, 0);
+            fx.Add(RaftEffect.EndFetch.Instance);
+        }
+    }
+
+    /// <summary>Whether a follower that responds is fetching or installing this leader's checkpoint.</summary>
+    public static bool IsSending(RaftState s) => s.Leading is { } leading && leading.Members.Any(progress =>
+        progress.State == ProgressState.Checkpoint && s.Now - progress.HeardAt < s.Settings.ElectionTimeout);
 
     public static void Fetched(RaftState s, CheckpointManifest manifest, List<RaftEffect> fx)
     {
@@ -133,12 +149,28 @@ internal static class Checkpointing
     {
         if (m.Installed && m.Index <= s.Log.LastIndex)
         {
+            progress.Offers.Reset();
             Replication.OnMatch(s, leading, progress, m.Index, fx);
+
+            // The entries after the checkpoint are gone. The next round fetches only what has changed since.
+            if (progress.State == ProgressState.Checkpoint)
+            {
+                Replication.SendCheckpoint(s, progress, fx);
+            }
         }
         else if (progress.State == ProgressState.Checkpoint)
         {
             progress.CheckpointFailed();
+            progress.Offers.Failed(s.Now);
         }
+    }
+
+    // If each newer offer replaced the transfer, a follower on a slow link would never finish one.
+    private static void Continue(
+        RaftState s, CheckpointInstall install, PeerMessage.InstallSnapshot m, List<RaftEffect> fx)
+    {
+        s.Install = install with { OfferTerm = s.Term };
+        fx.Add(new RaftEffect.Ignore(m, $"checkpoint {install.Manifest.Index} is being fetched or installed"));
     }
 }
 
@@ -146,4 +178,8 @@ internal static class Checkpointing
 /// A checkpoint on its way into this member. While <paramref name="IsInstalling"/> the store is being
 /// swapped, so nothing is applied and no other checkpoint is accepted.
 /// </summary>
-internal sealed record CheckpointInstall(CheckpointManifest Manifest, MemberId Source, bool IsInstalling);
+internal sealed record CheckpointInstall(CheckpointManifest Manifest, MemberId Source, bool IsInstalling)
+{
+    /// <summary>The latest term whose leader has offered a checkpoint, and so waits for the result.</summary>
+    public long OfferTerm { get; init; }
+}

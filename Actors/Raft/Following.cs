@@ -147,6 +147,13 @@ internal static class Following
             return;
         }
 
+        // A refusal would make the leader repeat its offer; see Replication.CheckTransfer.
+        if (s.Install?.OfferTerm == s.Term)
+        {
+            fx.Add(new RaftEffect.Ignore(m, "a checkpoint is being fetched or installed"));
+            return;
+        }
+
         var hint = s.Log.LastIndexOfTermAtMost(m.PrevIndex, m.PrevTerm);
         fx.Add(new RaftEffect.Send(new PeerMessage.AppendReply(
             s.Id, m.From, s.Term, Accepted: false, m.PrevIndex, hint, s.Log.TermAt(hint))));

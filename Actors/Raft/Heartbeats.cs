@@ -62,6 +62,12 @@ internal static class Heartbeats
         // they say that it is unheard. In a pair, waiting an election timeout to say so would lengthen the failover.
         var silenceMax = s.Pair.Epoch.IsNone ? s.Settings.ElectionTimeout : s.Settings.Grace;
         var isUnheard = progress.HeardAt == progress.AddedAt || s.Now - progress.HeardAt >= silenceMax;
+        if (isUnheard)
+        {
+            // An operator who has repaired and restarted the member should not wait for the backoff.
+            progress.Offers.Reset();
+        }
+
         fx.Add(new RaftEffect.Send(new PeerMessage.Heartbeat(
             s.Id, progress.Id, s.Term, s.Log.CommitIndex, leading.Reads.Current, s.Now.Ticks, isUnheard, LogRetention.ReplicatedIndex(leading))));
     }
@@ -111,8 +117,8 @@ internal static class Heartbeats
                 progress.ProbeSent = false;
                 Replication.TrySend(s, progress, fx);
                 break;
-            case ProgressState.Checkpoint when s.Now - progress.CheckpointSentAt >= s.Settings.ElectionTimeout:
-                Replication.SendCheckpoint(s, progress, fx);
+            case ProgressState.Checkpoint when s.Now - progress.CheckpointAskedAt >= s.Settings.ElectionTimeout:
+                Replication.CheckTransfer(s, progress, fx);
                 break;
             case ProgressState.Replicate:
                 var isLost = progress.Match < progress.Next - 1 && !progress.MovedSinceHeartbeat;

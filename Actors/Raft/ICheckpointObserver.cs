@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorEtcd.Checkpoints;
 
 namespace ActorEtcd.Raft;
 
@@ -20,6 +21,11 @@ public interface ICheckpointObserver
 
     /// <summary>The fetch has succeeded or failed.</summary>
     void ReceiveEnded(MemberId from, bool isSuccess);
+
+    /// <summary>Why the fetch has failed. One that is replaced or no longer needed has not failed.</summary>
+    internal void ReceiveFailed(FetchFailure failure)
+    {
+    }
 
     /// <summary>Whether the state is being replaced by a checkpoint.</summary>
     void InstallChanged(bool isUnderWay);

@@ -70,7 +70,10 @@ internal sealed class Progress(MemberId id)
 
     public long CheckpointIndex { get; private set; }
 
-    public TimeSpan CheckpointSentAt { get; private set; }
+    /// <summary>When the member was last offered a checkpoint, or asked whether it still needs one.</summary>
+    public TimeSpan CheckpointAskedAt { get; set; }
+
+    public OfferBackoff Offers { get; } = new();
 
     public long InFlightBytes { get; private set; }
 
@@ -90,13 +93,14 @@ internal sealed class Progress(MemberId id)
         State = ProgressState.Replicate;
         Next = Match + 1;
         ProbeSent = false;
+        Offers.Reset();
     }
 
     public void BecomeCheckpoint(long index, TimeSpan now)
     {
         State = ProgressState.Checkpoint;
         CheckpointIndex = index;
-        CheckpointSentAt = now;
+        CheckpointAskedAt = now;
         ClearInFlight();
     }
 

@@ -373,6 +373,7 @@ internal static class RaftCore
         Invariant.Check(
             s.Role == RaftRole.Leader == s.Leading is not null, $"role {s.Role} does not fit the leader's state");
         Invariant.Check(s.Log.LastTerm <= s.Term, $"the log ends in term {s.Log.LastTerm}, beyond {s.Term}");
+        Checkpointing.EndFetchIfReached(s, fx);
         LogRecovery.CompleteIfCaughtUp(s, fx);
         UnlistedPeers.Track(s);
         if (s.StartupGuard?.IsOver(s) == true)

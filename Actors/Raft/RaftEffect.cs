@@ -83,6 +83,12 @@ internal abstract record RaftEffect
     /// <summary>Fetch the segments of the checkpoint that this member lacks.</summary>
     public sealed record FetchCheckpoint(CheckpointManifest Manifest, MemberId Source) : RaftEffect;
 
+    /// <summary>End the fetch, if it still runs, and release the segments that the store has not taken over.</summary>
+    public sealed record EndFetch : RaftEffect
+    {
+        public static readonly EndFetch Instance = new();
+    }
+
     /// <summary>Make the fetched checkpoint the state of this member; nothing is applied meanwhile.</summary>
     public sealed record InstallCheckpoint(CheckpointManifest Manifest) : RaftEffect;
 

@@ -145,6 +145,9 @@ internal sealed class RaftState
 
     public CheckpointInstall? Install { get; internal set; }
 
+    /// <summary>The checkpoint for which fetched segments are held, also after a failure; 0 if there is none.</summary>
+    public long FetchIndex { get; internal set; }
+
     /// <summary>Not null while this member recovers its log.</summary>
     public LogRecoveryState? Recovery { get; internal set; }
 

@@ -51,6 +51,13 @@ internal static class Replication
     public static void OnReply(
         RaftState s, Leadership leading, Progress progress, PeerMessage.AppendReply m, List<RaftEffect> fx)
     {
+        var isAfterTransferCheck = progress.State == ProgressState.Checkpoint && m.Index >= progress.CheckpointIndex;
+        if (isAfterTransferCheck && !m.Accepted)
+        {
+            SendCheckpoint(s, progress, fx);
+            return;
+        }
+
         if (!m.Accepted)
         {
             var guess = s.Log.LastIndexOfTermAtMost(m.HintIndex, m.HintTerm);
@@ -118,13 +125,23 @@ internal static class Replication
     }
 
     /// <summary>
+    /// Finds out whether an offer was lost, without repeating its megabytes. An empty append queues behind the offer,
+    /// and a follower refuses it only if it has no transfer in progress. Before release 0.7.0 it always refuses.
+    /// </summary>
+    public static void CheckTransfer(RaftState s, Progress progress, List<RaftEffect> fx)
+    {
+        progress.CheckpointAskedAt = s.Now;
+        fx.Add(new RaftEffect.Send(Append(s, progress, Math.Max(progress.CheckpointIndex, s.Log.BaseIndex), [])));
+    }
+
+    /// <summary>
     /// The entries that the follower needs are gone from memory, so it gets the checkpoint. The entries after that must
     /// be back in memory first, or the follower would install it and still be too far behind to replicate. A member
     /// that does not respond is not sent one, because those entries would be loaded for nothing.
     /// </summary>
     public static void SendCheckpoint(RaftState s, Progress progress, List<RaftEffect> fx)
     {
-        if (s.Now - progress.HeardAt > s.Settings.ElectionTimeout)
+        if (s.Now - progress.HeardAt > s.Settings.ElectionTimeout || !progress.Offers.IsDue(s.Now))
         {
             progress.ProbeSent = true;
             return;
@@ -139,6 +156,7 @@ internal static class Replication
         }
 
         progress.BecomeCheckpoint(manifest.Index, s.Now);
+        progress.Offers.Offered(s.Now, s.Settings.HeartbeatInterval);
         fx.Add(new RaftEffect.Send(new PeerMessage.InstallSnapshot(s.Id, progress.Id, s.Term, manifest)));
     }
 
@@ -165,11 +183,14 @@ internal static class Replication
     private static long SizeOf(ImmutableArray<LogEntry> entries) => entries.Sum(static entry => entry.SizeBytes);
 
     private static PeerMessage.AppendEntries AppendAfter(
-        RaftState s, Progress progress, ImmutableArray<LogEntry> entries)
+        RaftState s, Progress progress, ImmutableArray<LogEntry> entries) =>
+        Append(s, progress, progress.Next - 1, entries);
+
+    private static PeerMessage.AppendEntries Append(
+        RaftState s, Progress progress, long prevIndex, ImmutableArray<LogEntry> entries)
     {
-        var prevIndex = progress.Next - 1;
         var prevTerm = s.Log.TermAt(prevIndex);
-        Invariant.Check(prevTerm >= 0, $"the term before {progress.Next} is not known, base is {s.Log.BaseIndex}");
+        Invariant.Check(prevTerm >= 0, $"the term of entry {prevIndex} is not known, base is {s.Log.BaseIndex}");
         return new PeerMessage.AppendEntries(s.Id, progress.Id, s.Term, prevIndex, prevTerm, s.Log.CommitIndex, entries, progress.Match);
     }
 }

@@ -31,6 +31,22 @@ public interface ISegmentStorage
     bool TryFindSame(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own);
 
     /// <summary>
+    /// As <see cref="TryFindSame"/>, and keeps the file until <see cref="Release"/>, even if the store drops it.
+    /// </summary>
+    internal bool TryReserve(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own) => TryFindSame(info, out own);
+
+    /// <summary>Ends a reservation. A received segment that has not been opened is deleted.</summary>
+    internal void Release(long id)
+    {
+    }
+
+    /// <summary>The durable bytes of a growing segment that begins at the same revision as a peer's, if any.</summary>
+    internal ReadOnlyMemory<byte> FindPrefix(SegmentInfo remote) => default;
+
+    /// <summary>The space that is left for segments; null if it is unknown.</summary>
+    internal long? FreeBytes() => null;
+
+    /// <summary>
     /// Fsyncs the manifest's segments and returns the manifest with their checksums. After a <see cref="SegmentWriteException"/> it
     /// must not be called again, unless the disk was merely full.
     /// </summary>

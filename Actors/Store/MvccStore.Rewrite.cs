@@ -17,6 +17,14 @@ internal sealed partial class MvccStore
 
     public bool IsRewriting => _rewrite is not null;
 
+    /// <summary>
+    /// Set while a follower fetches the segments. It must fetch a rewritten one again, and at a live ratio of a half,
+    /// rewrites can produce as many bytes as the clients do. At two thirds of that ratio, they produce half as many.
+    /// </summary>
+    public bool IsBeingCopied { get; set; }
+
+    private double RewriteLiveRatio => _settings.RewriteLiveRatio * (IsBeingCopied ? 2.0 / 3 : 1);
+
     /// <summary>Bytes that finished rewrites have copied since the store was opened.</summary>
     public long RewrittenBytes { get; private set; }
 
@@ -143,7 +151,8 @@ internal sealed partial class MvccStore
     }
 
     private bool IsCandidate(Segment segment, long keptBytes) =>
-        segment.IsSealed && (keptBytes < _settings.RewriteLiveRatio * segment.Length || _defragmenting?.Contains(segment.Id) == true);
+        segment.IsSealed
+        && (keptBytes < RewriteLiveRatio * segment.Length || _defragmenting?.Contains(segment.Id) == true);
 
     private static bool HasGarbage(Segment segment) => segment.LiveBytes < segment.Length - Segment.HeaderSize;
 

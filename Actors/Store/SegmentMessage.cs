@@ -8,7 +8,9 @@ namespace ActorEtcd.Store;
 /// </summary>
 internal abstract record SegmentMessage(long Transfer) : INodeMessage;
 
-/// <summary>Pins these segments until they have been idle for the pin timeout.</summary>
+/// <summary>
+/// Replaces the sender's pins, which last until it is idle for the pin timeout. Releases before 0.7.0 add to them.
+/// </summary>
 internal sealed record PinSegments(long Transfer, ImmutableArray<long> Segments) : SegmentMessage(Transfer);
 
 /// <summary>The segments are pinned, except the missing ones.</summary>

@@ -12,13 +12,13 @@ public sealed record SegmentTransferSettings
     /// <summary>Chunks in flight. They keep the link busy while the receiver fsyncs a segment.</summary>
     public int Window { get; init; } = 16;
 
-    /// <summary>The fetcher retries after this long without progress.</summary>
+    /// <summary>The fetcher checks for lost chunks when none has arrived for this long.</summary>
     public TimeSpan ReplyTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Retries without progress before the fetch fails.</summary>
     public int AttemptsMax { get; init; } = 5;
 
-    /// <summary>The source unpins segments that have been idle this long.</summary>
+    /// <summary>The source ends the pins of a peer that has been idle this long.</summary>
     public TimeSpan PinTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The dispatcher of the actor that writes to the disk and waits for it.</summary>

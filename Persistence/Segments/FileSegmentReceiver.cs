@@ -26,7 +26,7 @@ internal sealed class FileSegmentReceiver(PinnedDirectories files, SegmentInfo i
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            throw new SegmentWriteException(_part, cause);
+            throw new SegmentWriteException(_part, cause) { IsNoSpace = DiskErrors.IsNoSpace(cause) };
         }
 
         _crc = Crc32C.Append(_crc, bytes);
@@ -62,7 +62,7 @@ internal sealed class FileSegmentReceiver(PinnedDirectories files, SegmentInfo i
         {
             files.Delete(_part);
         }
-        catch (IOException)
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
             // No manifest names it, so the next start deletes it.
         }

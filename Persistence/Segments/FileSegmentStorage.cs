@@ -32,7 +32,11 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     private readonly ConcurrentDictionary<long, FileSegment> _segments = new();
     private readonly ConcurrentDictionary<long, SegmentInfo> _received = new();
     private readonly ConcurrentDictionary<long, bool> _dropped = new();
+    private readonly HashSet<long> _reserved = [];
     private readonly Lock _flushing = new();
+
+    /// <summary>Makes a reservation atomic with the decision to delete. Never held during I/O.</summary>
+    private readonly Lock _reserving = new();
     private long _lastId;
 
     /// <summary>Files were created since the last directory fsync, possibly by a flush that then failed. Guarded by the lock.</summary>
@@ -96,12 +100,11 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     /// <param name="next">About to be flushed.</param>
     public void DeleteUnnamed(StoreManifest next)
     {
-        foreach (var id in _dropped.Keys.Except(next.AllSegments.Select(static info => info.Id)))
+        foreach (var id in DroppedExcept(next))
         {
             if (_segments.TryGetValue(id, out var segment) && !segment.MayBeNamed)
             {
-                Delete(id, spills: false);
-                _dropped.TryRemove(id, out _);
+                DeleteDropped(id, spills: false);
             }
         }
     }
@@ -118,8 +121,14 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     {
         var mayCopy = _segments.Count < UnmappedSegmentsMax;
         var segment = ReportingCorruption(info, () => FileSegment.Open(info, PathOf(info.Id), capacity, Disk, mayCopy));
-        _segments[info.Id] = segment;
-        _received.TryRemove(info.Id, out _);
+        lock (_reserving)
+        {
+            // The store that is being replaced may have dropped its own object of this segment.
+            _segments[info.Id] = segment;
+            _dropped.TryRemove(info.Id, out _);
+            _received.TryRemove(info.Id, out _);
+        }
+
         return segment;
     }
 
@@ -132,18 +141,65 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
     public bool TryFindSame(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own)
     {
-        own = _received.Values.FirstOrDefault(received => received.HasSameContent(info));
-        foreach (var segment in _segments.Values)
+        lock (_reserving)
         {
-            if (own is null && segment.MayBeNamed && segment.IsSealed && segment.FlushedLength == segment.Length)
+            own = _received.Values.FirstOrDefault(info.HasSameContent) ?? _segments.Values
+                .Where(segment => segment.FlushedCrc == info.Crc && IsReusable(segment))
+                .Select(static segment => SegmentInfos.Of(segment, segment.FlushedCrc))
+                .FirstOrDefault(info.HasSameContent);
+            return own is not null;
+        }
+    }
+
+    public bool TryReserve(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own)
+    {
+        lock (_reserving)
+        {
+            if (TryFindSame(info, out own))
             {
-                var candidate = SegmentInfos.Of(segment, segment.FlushedCrc);
-                own = candidate.HasSameContent(info) && !_dropped.ContainsKey(segment.Id) ? candidate : null;
+                _reserved.Add(own.Id);
+            }
+
+            return own is not null;
+        }
+    }
+
+    public void Release(long id)
+    {
+        lock (_reserving)
+        {
+            _reserved.Remove(id);
+        }
+
+        try
+        {
+            if (_received.TryRemove(id, out _))
+            {
+                Delete(id, spills: false);
+            }
+        }
+        catch (SegmentWriteException)
+        {
+            // No manifest names it, so the next start deletes it.
+        }
+    }
+
+    public ReadOnlyMemory<byte> FindPrefix(SegmentInfo remote)
+    {
+        foreach (var (_, segment) in _segments)
+        {
+            var length = segment.FlushedLength;
+            var wasGrowing = !segment.IsSealed || length < segment.Length;
+            if (wasGrowing && segment.MinRevision == remote.MinRevision && length > 0 && length <= remote.Length)
+            {
+                return segment.Slice(0, length);
             }
         }
 
-        return own is not null;
+        return default;
     }
+
+    public long? FreeBytes() => Files.FreeBytes(_directory);
 
     public StoreManifest Flush(StoreManifest manifest)
     {
@@ -185,7 +241,17 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
     }
 
-    public void Drop(Segment segment) => _dropped[segment.Id] = true;
+    public void Drop(Segment segment)
+    {
+        lock (_reserving)
+        {
+            // A store that is being replaced no longer owns a segment that its successor has opened.
+            if (_segments.GetValueOrDefault(segment.Id) == segment)
+            {
+                _dropped[segment.Id] = true;
+            }
+        }
+    }
 
     public void Discard(Segment segment)
     {
@@ -197,22 +263,8 @@ internal sealed class FileSegmentStorage : ISegmentStorage
 
     public void Retain(StoreManifest manifest)
     {
-        var named = manifest.AllSegments.Select(info => info.Id).ToHashSet();
-        var doomed = _dropped.Keys.Where(id => !named.Contains(id)).ToList();
-
-        // Once a manifest refers to some received segments, the install is complete and the others are not needed.
-        if (_received.Keys.Any(named.Contains))
-        {
-            doomed.AddRange(_received.Keys.Where(id => !named.Contains(id)));
-            _received.Clear();
-        }
-
-        foreach (var id in doomed)
-        {
-            _dropped.TryRemove(id, out _);
-            Delete(id, spills: !IsShortOfSpace);
-        }
-
+        var doomed = DroppedExcept(manifest);
+        doomed.ForEach(id => DeleteDropped(id, spills: !IsShortOfSpace));
         if (doomed.Count > 0)
         {
             Writing(_directory, () => Files.FlushDirectory(_directory));
@@ -360,6 +412,30 @@ internal sealed class FileSegmentStorage : ISegmentStorage
                     segment.MapClosedFile();
                 }
             }
+        }
+    }
+
+    private bool IsReusable(FileSegment segment)
+    {
+        var mayBeDeleted = _dropped.ContainsKey(segment.Id) && !_reserved.Contains(segment.Id);
+        return segment.MayBeNamed && segment.IsSealed && segment.FlushedLength == segment.Length && !mayBeDeleted;
+    }
+
+    private List<long> DroppedExcept(StoreManifest manifest)
+    {
+        lock (_reserving)
+        {
+            return [.. _dropped.Keys.Except(manifest.AllSegments.Select(static info => info.Id).Concat(_reserved))];
+        }
+    }
+
+    // The mark outlasts the segment, so that it cannot be reserved in between.
+    private void DeleteDropped(long id, bool spills)
+    {
+        Delete(id, spills);
+        lock (_reserving)
+        {
+            _dropped.TryRemove(id, out _);
         }
     }
 

@@ -1,5 +1,4 @@
 using ActorEtcd.Apply;
-using ActorEtcd.Checkpoints;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft.Health;
@@ -81,6 +80,7 @@ internal sealed partial class RaftActor
                 Timers.Cancel(HeartbeatTimer);
                 _heartbeats?.Dispose();
                 _status.PublishMatches([]);
+                _status.IsSendingCheckpoint = false;
                 break;
             case RaftEffect.AwaitRound:
                 AwaitRound();
@@ -108,6 +108,9 @@ internal sealed partial class RaftActor
                 break;
             case RaftEffect.FetchCheckpoint e:
                 Fetch(e);
+                break;
+            case RaftEffect.EndFetch:
+                StopFetching();
                 break;
             case RaftEffect.InstallCheckpoint e:
                 _settings.Checkpoints.InstallChanged(isUnderWay: true);
@@ -164,9 +167,9 @@ internal sealed partial class RaftActor
         var peer = _peers.RaftOf(message.To);
         if (peer is not null)
         {
-            if (message is PeerMessage.InstallSnapshot)
+            if (message is PeerMessage.InstallSnapshot offer)
             {
-                CheckpointSent(message.To);
+                CheckpointSent(offer);
             }
 
             // The message carries the sender's member id. Serializing and resolving a sender path would add 5% to read latency.
@@ -176,20 +179,6 @@ internal sealed partial class RaftActor
         {
             _log.Warning("no address is known for member {0}", message.To);
         }
-    }
-
-    private void Fetch(RaftEffect.FetchCheckpoint fetch)
-    {
-        ReceiveBegins(fetch.Source);
-        var source = _peers.SegmentsOf(fetch.Source);
-        if (source is null)
-        {
-            Self.Tell(new CheckpointFetchFailed(fetch.Manifest, $"the address of member {fetch.Source} is not known"));
-            return;
-        }
-
-        _log.Info("fetching the checkpoint at {0} from member {1}", fetch.Manifest.Index, fetch.Source);
-        _segments.Tell(new FetchCheckpoint(fetch.Manifest, source));
     }
 
     private void CompleteTransfer(object response)

@@ -24,6 +24,7 @@ internal sealed partial class RaftActor
             case HeartbeatTick:
                 NoteHeartbeat(StateAtNow());
                 _status.PublishMatches(StateData.Leading!.Members);
+                _status.IsSendingCheckpoint = Checkpointing.IsSending(StateData);
                 RaftCore.HeartbeatTimeout(StateData, _effects);
                 return ExecuteEffects();
             case Propose m:

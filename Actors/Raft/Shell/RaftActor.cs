@@ -173,15 +173,19 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
             case CheckpointSaved m:
                 RaftCore.CheckpointSaved(StateAtNow(), m.Manifest, _effects);
                 return ExecuteEffects();
-            case CheckpointFetched m:
+            case CheckpointFetched m when m.Number == _fetchNumber:
                 ReceiveEnded(isSuccess: true);
                 RaftCore.CheckpointFetched(StateAtNow(), m.Manifest, _effects);
                 return ExecuteEffects();
-            case CheckpointFetchFailed m:
+            case CheckpointFetchFailed m when m.Number == _fetchNumber:
                 ReceiveEnded(isSuccess: false);
+                _settings.Checkpoints.ReceiveFailed(m.Failure);
                 _log.Warning("failed to fetch the checkpoint at {0}: {1}", m.Manifest.Index, m.Reason);
                 RaftCore.CheckpointFetchFailed(StateAtNow(), m.Manifest, _effects);
                 return ExecuteEffects();
+            case CheckpointFetched or CheckpointFetchFailed:
+                // That fetch has been replaced or ended, and its segments may be gone.
+                return Stay();
             case CheckpointInstalled m:
                 _settings.Checkpoints.InstallChanged(isUnderWay: false);
                 RaftCore.CheckpointInstalled(StateAtNow(), m.Manifest.Index, m.Manifest.Term, _effects);

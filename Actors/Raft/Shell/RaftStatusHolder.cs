@@ -15,6 +15,7 @@ internal sealed class RaftStatusHolder
     private volatile RaftStatus _current = RaftStatus.Unknown;
     private volatile ImmutableDictionary<MemberId, long> _matches = ImmutableDictionary<MemberId, long>.Empty;
     private volatile bool _expectsLeader;
+    private volatile bool _isSendingCheckpoint;
     private volatile DiskHealth _disk;
     private long _lateHeartbeats;
 
@@ -29,6 +30,13 @@ internal sealed class RaftStatusHolder
     {
         get => _expectsLeader && Serving.Outage == Outage.None;
         internal set => _expectsLeader = value;
+    }
+
+    /// <summary>See <see cref="Checkpointing.IsSending"/>; as of the last heartbeat.</summary>
+    public bool IsSendingCheckpoint
+    {
+        get => _isSendingCheckpoint;
+        internal set => _isSendingCheckpoint = value;
     }
 
     public DiskHealth Disk

@@ -315,19 +315,24 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
         var raft = Start();
         var manifest = CoreMember.Manifest(40, 2);
         raft.Tell(new PeerMessage.InstallSnapshot(Second, Me, 3, manifest));
-        _segments.ExpectMsg<FetchCheckpoint>();
-        raft.Tell(new CheckpointFetchFailed(manifest, "none"));
+        var failing = _segments.ExpectMsg<FetchCheckpoint>();
+        raft.Tell(new CheckpointFetchFailed(failing.Number, manifest, FetchFailure.Timeout, "none"));
         raft.Tell(new PeerMessage.InstallSnapshot(Second, Me, 3, manifest));
-        _segments.ExpectMsg<FetchCheckpoint>();
-        var newer = CoreMember.Manifest(50, 2);
-        raft.Tell(new PeerMessage.InstallSnapshot(Second, Me, 3, newer));
-        _segments.ExpectMsg<FetchCheckpoint>();
-        raft.Tell(new CheckpointFetched(newer));
-        _parent.FishForMessage<InstallCheckpoint>(_ => true);
-        raft.Tell(new CheckpointInstalled(newer));
+        var replaced = _segments.ExpectMsg<FetchCheckpoint>();
+
+        // Another leader's checkpoint can have the same index.
+        var other = CoreMember.Manifest(40, 2);
+        raft.Tell(new PeerMessage.InstallSnapshot(Third, Me, 4, other));
+        var last = _segments.ExpectMsg<FetchCheckpoint>();
+        raft.Tell(new CheckpointFetched(replaced.Number, manifest));
+        raft.Tell(new CheckpointFetched(last.Number, other));
+        Assert.Same(other, _parent.FishForMessage<InstallCheckpoint>(_ => true).Manifest);
+        raft.Tell(new CheckpointInstalled(other));
+        _segments.ExpectMsg<EndFetch>();
         Settle(raft);
 
-        string[] ends = ["from 2", "from 2 failed", "from 2", "from 2 failed", "from 2", "from 2 done", "install", "installed"];
+        string[] ends =
+            ["from 2", "from 2 failed", "from 2", "from 2 failed", "from 3", "from 3 done", "install", "installed"];
         Assert.Equal(ends, _checkpoints.Heard);
     }
 
@@ -358,7 +363,7 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
         raft.Tell(new PeerMessage.InstallSnapshot(Second, Me, 3, manifest));
         var fetch = _segments.ExpectMsg<FetchCheckpoint>();
         Assert.Equal((manifest, (IActorRef)_second.Ref), (fetch.Manifest, fetch.Source));
-        raft.Tell(new CheckpointFetched(manifest));
+        raft.Tell(new CheckpointFetched(fetch.Number, manifest));
         Assert.Equal(manifest, _parent.FishForMessage<InstallCheckpoint>(_ => true).Manifest);
         raft.Tell(new LogPersisted(_log.FishForMessage<PersistTermAndVote>(m => m.Term == 3).Sequence));
         raft.Tell(new CheckpointInstalled(manifest));

@@ -40,7 +40,6 @@ public sealed partial class DependencySpec
         ["Actors/Checkpoints/FetchMessages.cs"] = "a message that carries an IActorRef",
         ["Actors/Members/IPeerDirectory.cs"] = "member ids to IActorRefs",
         ["Actors/Members/RemotePeerDirectory.cs"] = "member ids to IActorRefs",
-        ["Actors/Checkpoints/SegmentTransfer.cs"] = "the transfer under way and the IActorRef that waits for it",
         ["Actors/Watch/WatchMessages.cs"] = "messages that carry an IActorRef",
     };
 

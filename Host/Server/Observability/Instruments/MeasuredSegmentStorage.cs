@@ -25,6 +25,15 @@ internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetric
 
     public bool TryFindSame(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own) => inner.TryFindSame(info, out own);
 
+    bool ISegmentStorage.TryReserve(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own) =>
+        inner.TryReserve(info, out own);
+
+    void ISegmentStorage.Release(long id) => inner.Release(id);
+
+    ReadOnlyMemory<byte> ISegmentStorage.FindPrefix(SegmentInfo remote) => inner.FindPrefix(remote);
+
+    long? ISegmentStorage.FreeBytes() => inner.FreeBytes();
+
     void ISegmentStorage.Spill(IEnumerable<Segment> segments) => inner.Spill(segments);
 
     public void Drop(Segment segment) => inner.Drop(segment);

@@ -1,10 +1,11 @@
 using System.Diagnostics;
+using ActorEtcd.Checkpoints;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Raft;
 
 namespace ActorEtcd.Host.Server.Observability.Instruments;
 
-/// <summary>Checkpoint transfer metrics, under etcd's names. Used only by the Raft actor.</summary>
+/// <summary>Checkpoint transfer metrics, mostly under etcd's names. Used only by the Raft actor.</summary>
 internal sealed class SnapshotMetrics(MetricRegistry registry) : ICheckpointObserver
 {
     private readonly Direction _send = new(registry, "send", "To");
@@ -13,11 +14,15 @@ internal sealed class SnapshotMetrics(MetricRegistry registry) : ICheckpointObse
     private readonly Gauge _installing = registry.Gauge(
         "etcd_server_snapshot_apply_in_progress_total", "Whether this member is installing a checkpoint from the leader: 1 or 0.");
 
+    private readonly MetricFamily<Counter> _fetchFailures = registry.Counters(
+        "actor_etcd_checkpoint_fetch_failures_total", "Failed fetches of the leader's checkpoint.", "reason");
+
     /// <summary>Creates the series at zero, so that a rate exists from the first transfer.</summary>
     public void Know(MemberId other)
     {
         _send.Know(other);
         _receive.Know(other);
+        Array.ForEach(Enum.GetValues<FetchFailure>(), failure => _fetchFailures.With(LabelOf(failure)));
     }
 
     public void SendBegins(MemberId to) => _send.Begins(to);
@@ -29,6 +34,17 @@ internal sealed class SnapshotMetrics(MetricRegistry registry) : ICheckpointObse
     public void ReceiveEnded(MemberId from, bool isSuccess) => _receive.Ended(from, isSuccess);
 
     public void InstallChanged(bool isUnderWay) => _installing.Set(isUnderWay ? 1 : 0);
+
+    void ICheckpointObserver.ReceiveFailed(FetchFailure failure) => _fetchFailures.With(LabelOf(failure)).Increment();
+
+    private static string LabelOf(FetchFailure failure) => failure switch
+    {
+        FetchFailure.NoSpace => "no_space",
+        FetchFailure.Disk => "disk",
+        FetchFailure.Timeout => "timeout",
+        FetchFailure.Unavailable => "unavailable",
+        _ => "corrupt",
+    };
 
     private sealed class Direction(MetricRegistry registry, string way, string label)
     {

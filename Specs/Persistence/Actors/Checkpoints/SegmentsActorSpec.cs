@@ -74,13 +74,169 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
 
         var counting = ActorOf(Relay.Props(source, drop: static _ => false), "counting");
         var manifest = Checkpoint(puts: 50);
-        Fetch(manifest, counting);
+        var second = Fetch(manifest, counting);
         counting.Tell(Relay.Count.Instance);
 
-        // The last segment of the first checkpoint has grown since, so it comes again in whole.
-        var lacking = manifest.Store.Segments.Where(info => first.Store.Segments.All(own => !own.HasSameContent(info)));
-        var chunks = lacking.Sum(info => (info.Length + Settings.ChunkBytes - 1) / Settings.ChunkBytes);
-        Assert.Equal(chunks, ExpectMsg<int>());
+        // The last segment of the first checkpoint has grown since.
+        Assert.Equal(manifest.Store.TotalBytes - first.Store.TotalBytes, ExpectMsg<Requested>().Bytes);
+        AssertOpens(second);
+    }
+
+    [Fact]
+    public void Growing_segment_with_other_records_is_fetched_again_from_its_beginning()
+    {
+        var own = new MvccStore(_follower, new AllLeases(), Small);
+        own.Put(new PutRequest(Bytes.FromUtf8("other"), new byte[50]));
+        _follower.Flush(own.Capture());
+
+        AssertOpens(Fetch(Checkpoint(puts: 100), Leader()));
+    }
+
+    [Fact]
+    public void Late_chunks_are_not_requested_again()
+    {
+        var manifest = Checkpoint(puts: 100);
+        var (source, link) = (Leader(), CreateTestProbe());
+        Follower(Settings with { AttemptsMax = int.MaxValue }).Tell(new FetchCheckpoint(manifest, link));
+        source.Tell(link.ExpectMsg<PinSegments>(), link.LastSender);
+        var window = Enumerable.Range(0, Settings.Window).Select(_ => link.FishForMessage<ReadSegmentChunk>(_ => true));
+        List<SegmentMessage> late = [.. window, link.ExpectMsg<PinSegments>(), link.ExpectMsg<PinSegments>()];
+
+        late.ForEach(request => source.Tell(request, link.LastSender));
+
+        var next = link.FishForMessage<ReadSegmentChunk>(_ => true);
+        Assert.Equal(Settings.Window * Settings.ChunkBytes, next.Offset);
+    }
+
+    [Fact]
+    public void Reused_segments_outlast_a_defragmentation_until_the_new_store_has_them()
+    {
+        var (source, segments) = (Leader(), Follower(Settings));
+        var old = Install(segments, Checkpoint(puts: 200), source);
+        segments.Tell(new FetchCheckpoint(Checkpoint(puts: 50), source));
+        var fetched = ExpectMsg<CheckpointFetched>().Manifest;
+
+        Clean(old);
+        _follower.Retain(_follower.Flush(old.Capture()));
+
+        AssertOpens(fetched);
+        old.Abandon(fetched.Store);
+        End(segments);
+        _follower.Retain(fetched.Store);
+        Assert.Equal(fetched.Store.Segments.Length, Directory.GetFiles(_followerDirectory).Length);
+        Assert.Equal(fetched.Store.TotalBytes, _follower.Usage().Total);
+    }
+
+    [Fact]
+    public void Segments_that_the_old_store_drops_after_the_new_one_has_opened_them_stay_in_use()
+    {
+        var (source, segments) = (Leader(), Follower(Settings));
+        var old = Install(segments, Checkpoint(puts: 200), source);
+        segments.Tell(new FetchCheckpoint(Checkpoint(puts: 50), source));
+        var fetched = ExpectMsg<CheckpointFetched>().Manifest;
+        AssertOpens(fetched);
+
+        Clean(old);
+        old.Abandon(fetched.Store);
+
+        Assert.Equal(fetched.Store.TotalBytes, _follower.Usage().Total);
+    }
+
+    [Fact]
+    public void Failed_fetch_leaves_no_file_once_it_is_no_longer_needed()
+    {
+        var segments = FailHalfway(Checkpoint(puts: 100));
+        Assert.NotEmpty(Directory.GetFiles(_followerDirectory));
+
+        End(segments);
+        Assert.Empty(Directory.GetFiles(_followerDirectory));
+    }
+
+    [Fact]
+    public void Next_fetch_deletes_the_received_segments_that_it_does_not_need()
+    {
+        var segments = FailHalfway(Checkpoint(puts: 100));
+        Clean(_store);
+
+        segments.Tell(new FetchCheckpoint(Checkpoint(puts: 1), Leader()));
+
+        var fetched = ExpectMsg<CheckpointFetched>().Manifest;
+        Assert.Equal(fetched.Store.Segments.Length, Directory.GetFiles(_followerDirectory).Length);
+    }
+
+    [Fact]
+    public void Fetched_segments_survive_a_stop_because_the_log_may_name_them()
+    {
+        var segments = Follower(Settings);
+        segments.Tell(new FetchCheckpoint(Checkpoint(puts: 100), Leader()));
+        var fetched = ExpectMsg<CheckpointFetched>().Manifest;
+
+        Watch(segments);
+        Sys.Stop(segments);
+        ExpectTerminated(segments);
+
+        AssertOpens(fetched);
+    }
+
+    [Fact]
+    public void Checkpoint_larger_than_the_free_space_fails_before_any_request()
+    {
+        var manifest = Checkpoint(puts: 1);
+        var huge = manifest.Store.Segments[0] with { Length = int.MaxValue };
+        var count = (int)(_follower.FreeBytes()!.Value / int.MaxValue * 2) + 2;
+        var infos = Enumerable.Range(1, count).Select(id => huge with { Id = id });
+        var store = manifest.Store with { Segments = [.. infos] };
+        var source = CreateTestProbe();
+
+        Follower(Settings).Tell(new FetchCheckpoint(manifest with { Store = store }, source));
+
+        Assert.Equal(FetchFailure.NoSpace, ExpectMsg<CheckpointFetchFailed>().Failure);
+        Assert.Empty(source.ExpectMsg<PinSegments>().Segments);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Next_request_for_pins_ends_the_earlier_pins_of_that_peer(bool isEmpty)
+    {
+        var first = Checkpoint(puts: 100).Store.Segments[0].Id;
+        var source = Leader();
+        source.Tell(new PinSegments(1, [first]));
+        ExpectMsg<SegmentsPinned>();
+        Clean(_store);
+        var last = Checkpoint(puts: 1).Store.Segments[^1].Id;
+
+        source.Tell(new PinSegments(2, isEmpty ? [] : [last]));
+        ExpectMsg<SegmentsPinned>();
+
+        source.Tell(new ReadSegmentChunk(2, first, 0, Segment.HeaderSize));
+        ExpectMsg<SegmentUnavailable>();
+    }
+
+    [Fact]
+    public void Offered_checkpoint_can_be_fetched_after_the_next_one_has_deleted_its_segments()
+    {
+        var offered = Checkpoint(puts: 100);
+        var source = Leader();
+        source.Tell(new SegmentsOffered(TestActor.Path.Address, offered.Store));
+        source.Tell(new ReadSegmentChunk(1, offered.Store.Segments[0].Id, 0, Segment.HeaderSize));
+        ExpectMsg<SegmentChunk>();
+        Clean(_store);
+        Checkpoint(puts: 1);
+
+        MvccStore.Recover(_follower, new AllLeases(), Small, Fetch(offered, source).Store, 1, 1);
+    }
+
+    [Fact]
+    public void Sender_asks_to_be_stopped_when_its_peer_is_silent()
+    {
+        var (parent, peer) = (CreateTestProbe(), new Address("akka", "peer"));
+        var settings = Settings with { PinTimeout = TimeSpan.FromMilliseconds(50) };
+        var sender = parent.ChildActorOf(SegmentSendActor.Props(_leader, settings, peer));
+
+        sender.Tell(new SegmentsOffered(peer, Checkpoint(puts: 100).Store));
+
+        Assert.Equal(peer, parent.ExpectMsg<SegmentSendActor.Idle>(RemainingOrDefault).Peer);
     }
 
     [Fact]
@@ -113,7 +269,7 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
         ExpectMsg<CheckpointFetched>();
         counting.Tell(Relay.Count.Instance);
         var all = manifest.Store.Segments.Sum(info => (info.Length + Settings.ChunkBytes - 1) / Settings.ChunkBytes);
-        Assert.Equal(all - 20, ExpectMsg<int>());
+        Assert.Equal(all - 20, ExpectMsg<Requested>().Chunks);
     }
 
     [Fact]
@@ -174,7 +330,8 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
         ExpectMsg<CheckpointFetchFailed>();
 
         counting.Tell(Relay.Count.Instance);
-        Assert.Equal(((first.Length + Settings.ChunkBytes - 1) / Settings.ChunkBytes) + Settings.Window, ExpectMsg<int>());
+        var chunks = (first.Length + Settings.ChunkBytes - 1) / Settings.ChunkBytes;
+        Assert.Equal(chunks + Settings.Window, ExpectMsg<Requested>().Chunks);
     }
 
     [Theory]
@@ -253,6 +410,52 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
 
     private IActorRef Leader() => ActorOf(SegmentsActor.Props(_leader, Settings, new ViewSource(_store.View)));
 
+    private IActorRef Follower(SegmentTransferSettings settings) =>
+        ActorOf(SegmentsActor.Props(_follower, settings, new ViewSource(_store.View)));
+
+    private static void Clean(MvccStore store)
+    {
+        store.Compact(store.Revision);
+        store.BeginDefragment();
+        while (store.CompactSlice(1000) || store.RewriteSlice(1000))
+        {
+        }
+    }
+
+    private void AssertOpens(CheckpointManifest fetched)
+    {
+        var copy = MvccStore.Recover(_follower, new AllLeases(), Small, fetched.Store, 1, 1);
+        Assert.Equal(Texts(_store.View), Texts(copy.View));
+    }
+
+    private MvccStore Install(IActorRef segments, CheckpointManifest manifest, IActorRef source)
+    {
+        segments.Tell(new FetchCheckpoint(manifest, source));
+        var fetched = ExpectMsg<CheckpointFetched>().Manifest;
+        var store = MvccStore.Recover(_follower, new AllLeases(), Small, fetched.Store, 1, 1);
+        End(segments);
+        return store;
+    }
+
+    private IActorRef FailHalfway(CheckpointManifest manifest)
+    {
+        var requests = 0;
+        var breaking = ActorOf(Relay.Props(Leader(), drop: m => m is ReadSegmentChunk && ++requests > 20));
+        var segments = Follower(Settings);
+        segments.Tell(new FetchCheckpoint(manifest, breaking));
+        Assert.Equal(FetchFailure.Timeout, ExpectMsg<CheckpointFetchFailed>().Failure);
+        return segments;
+    }
+
+    private void End(IActorRef segments)
+    {
+        segments.Tell(EndFetch.Instance);
+        segments.Tell(new Identify(null));
+        ExpectMsg<ActorIdentity>();
+        Sys.ActorSelection(segments, "fetch").Tell(new Identify(null));
+        ExpectMsg<ActorIdentity>();
+    }
+
     private CheckpointManifest Checkpoint(int puts)
     {
         for (var put = 0; put < puts; put++)
@@ -272,10 +475,12 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
         return ExpectMsg<CheckpointFetched>().Manifest;
     }
 
+    private sealed record Requested(int Chunks, long Bytes);
+
     /// <summary>Passes messages on, loses some, and counts the chunks that were asked for.</summary>
     private sealed class Relay(IActorRef target, Func<object, bool> drop) : UntypedActor
     {
-        private int _chunks;
+        private Requested _requested = new(0, 0);
 
         public static Props Props(IActorRef target, Func<object, bool> drop) =>
             global::Akka.Actor.Props.Create(() => new Relay(target, drop));
@@ -284,11 +489,15 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
         {
             if (message is Count)
             {
-                Sender.Tell(_chunks);
+                Sender.Tell(_requested);
             }
             else if (!drop(message))
             {
-                _chunks += message is ReadSegmentChunk ? 1 : 0;
+                if (message is ReadSegmentChunk read)
+                {
+                    _requested = new(_requested.Chunks + 1, _requested.Bytes + read.Length);
+                }
+
                 target.Forward(message);
             }
         }
