@@ -3,7 +3,7 @@ import contextlib
 import re
 
 from local_cluster import LocalCluster
-from network import delayed
+from network import relayed
 
 
 class Contender:
@@ -14,12 +14,12 @@ class Contender:
         return max(1, round(count * self.options.scale))
 
     @contextlib.contextmanager
-    def cluster(self, members=None, flags=(), client_tls=True, round_trip=0):
+    def cluster(self, members=None, flags=(), client_tls=True, link=None):
         """A new cluster that serves, or with 0 members one that the case starts itself."""
         members = self.options.members if members is None else members
         flags = [f"--quota-backend-bytes={1 << 36}", "--log-level=error", *flags]
         cluster = LocalCluster(self.server, self.options.ours, flags, client_tls)
-        with delayed(cluster, round_trip) if round_trip else contextlib.nullcontext(), cluster:
+        with relayed(cluster, link) if link else contextlib.nullcontext(), cluster:
             for member in range(members):
                 cluster.start(member, size=members)
             if members:

@@ -8,7 +8,7 @@ import statistics
 import sys
 import time
 
-from cases import counts, failover, kubernetes, loads, onset, reconnect, scale, stability, stalls, zones
+from cases import catch_up, counts, failover, kubernetes, loads, onset, reconnect, scale, stability, stalls, zones
 from contender import Contender
 
 CASES = {case.__name__: case for case in (
@@ -16,7 +16,7 @@ CASES = {case.__name__: case for case in (
     counts.counts, reconnect.reconnect,
     zones.zones, onset.onset, stability.saturated, stability.throttled, stability.distant,
     scale.start, scale.keys, scale.burst, scale.watchers, scale.leases, scale.expiry,
-    stalls.join, stalls.checkpoint, stalls.maintenance)}
+    stalls.join, catch_up.catch_up, stalls.checkpoint, stalls.maintenance)}
 
 
 def program(name):

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from cases.loads import MANY, SMALL_PUTS
 from local_cluster import encode
+from network import Link
 
 FLAGS = ["--pre-vote=true", "--auto-compaction-mode=periodic", "--auto-compaction-retention=10s"]
 LEASES = 9
@@ -66,9 +67,9 @@ def term_and_revision(cluster):
     return max(status["raftTerm"] for status in statuses), max(status["header"]["revision"] for status in statuses)
 
 
-def observe(contender, title, strains, round_trip=0):
+def observe(contender, title, strains, link=None):
     seconds, ended = contender.scaled(contender.options.seconds), threading.Event()
-    with contender.cluster(3, FLAGS, client_tls=False, round_trip=round_trip) as cluster:
+    with contender.cluster(3, FLAGS, client_tls=False, link=link) as cluster:
         first_term, first_revision = term_and_revision(cluster)
         with ThreadPoolExecutor(LEASES + 3 * len(strains)) as pool:
             try:
@@ -98,4 +99,4 @@ def throttled(contender):
 
 def distant(contender):
     """The same under light load, with round trips of 300 ms between the members."""
-    return observe(contender, "Round trips of 300 ms", [write_lightly], round_trip=0.3)
+    return observe(contender, "Round trips of 300 ms", [write_lightly], link=Link(round_trip=0.3))

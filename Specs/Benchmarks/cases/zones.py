@@ -7,6 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from local_cluster import encode
+from network import Link
 
 ROUND_TRIP = 0.04
 KEY = {"key": encode("k")}
@@ -42,7 +43,7 @@ def round_trips_to_event(count, cluster, writer, watcher):
 def zones(contender):
     """Three members with round trips of 40 ms between them: the median latency of requests, in round trips."""
     count = contender.scaled(9)
-    with contender.cluster(3, client_tls=False, round_trip=ROUND_TRIP) as cluster:
+    with contender.cluster(3, client_tls=False, link=Link(ROUND_TRIP)) as cluster:
         time.sleep(1)  # Lets the member that started last connect to both peers.
         leader = cluster.leader()
         for role, member in (("the leader", leader), ("a follower", (leader + 1) % 3)):
