@@ -28,7 +28,7 @@ public sealed class FileTargetSpec : IDisposable
         Assert.Empty(await target.ListAsync("a/b/", default));
     }
 
-    [Fact]
+    [UnixFact("symbolic links without a privilege")]
     public async Task Directory_behind_a_link_with_a_space_is_a_target_and_keeps_no_empty_directories()
     {
         var real = Directory.CreateDirectory(Path.Combine(_dir.Path, "real")).FullName;

@@ -1,6 +1,7 @@
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Specs.Persistence.Support;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Persistence.DataDir;
@@ -13,7 +14,7 @@ public sealed class DataPermissionsSpec : IDisposable
 
     public void Dispose() => _temporary.Dispose();
 
-    [Fact]
+    [UnixFact("symbolic links without a privilege")]
     public void Shared_directories_foreign_files_and_link_targets_are_left_alone()
     {
         string[] own = ["data/member/metadata.json", "data/member/damaged-1/wal/x", $"log/{Wal}", $"log/{Wal}.broken", "log/etcd.bak/x", "log/damaged-2/x"];

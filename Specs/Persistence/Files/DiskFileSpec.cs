@@ -16,7 +16,7 @@ public sealed class DiskFileSpec(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Theory]
+    [UnixTheory("reads of a file that is open for writing")]
     [InlineData(1000)]
     [InlineData((10 * Block) + 8)]
     [InlineData(4 << 20)]

@@ -1,5 +1,6 @@
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Platform;
+using ActorEtcd.Specs.Support;
 using Microsoft.Win32.SafeHandles;
 using Xunit;
 
@@ -16,7 +17,7 @@ public sealed class SharingRulesSpec : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Fact]
+    [LinuxFact("/proc")]
     public void Open_file_can_be_renamed_and_deleted_but_not_replaced_or_moved_with_its_directory()
     {
         using (Create())
@@ -30,7 +31,7 @@ public sealed class SharingRulesSpec : IDisposable
         SharingRules.CheckRename(Other, Used);
     }
 
-    [Fact]
+    [LinuxFact("/proc")]
     public void Mapped_file_gives_up_its_name_at_once_and_its_space_when_it_is_unmapped()
     {
         nint view;

@@ -182,7 +182,7 @@ public sealed class FileSegmentStorageSpec : IDisposable
         Assert.Equal(file, corruption.Segment);
     }
 
-    [Theory]
+    [UnixTheory("symbolic links without a privilege")]
     [InlineData("directory")]
     [InlineData("loop of links")]
     public void Segment_that_cannot_be_read_just_now_is_not_called_corrupt(string obstacle)
@@ -245,14 +245,9 @@ public sealed class FileSegmentStorageSpec : IDisposable
         Assert.Equal(manifest.Segments[0].Id, storage.VerifyNext(0)!.Id);
     }
 
-    [Fact]
+    [LinuxFact("/dev/full")]
     public void Segment_that_had_no_space_is_written_whole_when_there_is_some()
     {
-        if (!OperatingSystem.IsLinux())
-        {
-            return;
-        }
-
         var storage = new FileSegmentStorage(_directory);
         var store = new MvccStore(storage, new AllLeases(), Small);
         Fill(store, rounds: 40);

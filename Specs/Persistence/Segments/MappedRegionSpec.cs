@@ -13,7 +13,7 @@ public sealed class MappedRegionSpec
 {
     private static readonly StoreSettings Small = new() { SegmentCapacity = 2000 };
 
-    [Fact]
+    [LinuxFact("/proc")]
     public void Sealed_segment_is_mapped_without_read_ahead_after_a_checkpoint_and_after_a_restart()
     {
         using var dir = new TempDir();
@@ -40,7 +40,7 @@ public sealed class MappedRegionSpec
     }
 
     /// <summary>A plain read is the reference, because a file system in memory counts no reads at all.</summary>
-    [Fact]
+    [LinuxFact("/proc")]
     public void Prefetch_of_an_evicted_segment_reads_from_the_disk()
     {
         using var dir = new TempDir();

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using ActorEtcd.Persistence.Segments;
+using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.Win32.SafeHandles;
@@ -26,7 +27,7 @@ public sealed class RegionSweeperSpec : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [Theory]
+    [LinuxTheory("/proc")]
     [InlineData(true)]
     [InlineData(false)]
     public void Deleted_segment_of_an_idle_store_is_unmapped_but_not_within_a_minute(bool wasFlushedWhole)
@@ -46,7 +47,7 @@ public sealed class RegionSweeperSpec : IDisposable
         Assert.False(IsMapped);
     }
 
-    [Theory]
+    [LinuxTheory("/proc")]
     [InlineData(true)]
     [InlineData(false)]
     public void Deleted_segment_on_a_full_disk_is_unmapped_at_once_and_its_reader_keeps_its_bytes(bool wasFlushedWhole)
@@ -60,7 +61,7 @@ public sealed class RegionSweeperSpec : IDisposable
         Assert.Equal(before, _read.ToArray());
     }
 
-    [Fact]
+    [UnixFact("the deletion of mapped files")]
     public void Tolerated_region_causes_no_collection_until_the_disk_is_full()
     {
         _storage.Sweeper.ToleratedRegions = 1;
@@ -74,7 +75,7 @@ public sealed class RegionSweeperSpec : IDisposable
         Assert.Equal(1, _collections);
     }
 
-    [Fact]
+    [LinuxFact("/proc")]
     public void Reader_that_stays_keeps_its_bytes_and_causes_few_collections()
     {
         WriteAndDelete(wasFlushedWhole: false);
@@ -86,7 +87,7 @@ public sealed class RegionSweeperSpec : IDisposable
         Assert.Equal((Half, Half), (_read.Span.Count((byte)1), _read.Span.Count((byte)2)));
     }
 
-    [Fact]
+    [LinuxFact("/proc")]
     public void Segment_that_is_deleted_before_its_last_flush_leaves_memory_but_for_its_last_page()
     {
         WriteAndDelete(wasFlushedWhole: false);
@@ -96,7 +97,7 @@ public sealed class RegionSweeperSpec : IDisposable
         Assert.InRange(ends[1] - ends[0], (2 * Half) - Environment.SystemPageSize, 4 * Half);
     }
 
-    [Fact]
+    [UnixFact("the deletion of mapped files")]
     public void Segment_whose_rest_finds_no_space_is_deleted_and_its_reader_keeps_its_bytes()
     {
         WriteAndDelete(wasFlushedWhole: false, isFull: true);

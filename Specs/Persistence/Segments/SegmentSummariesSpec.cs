@@ -86,7 +86,7 @@ public sealed class SegmentSummariesSpec : IDisposable
     }
 
     /// <summary>Counts read calls and, where the file system has a disk, the pages that mappings fault in.</summary>
-    [Fact]
+    [LinuxFact("/proc")]
     public void Restart_with_leases_quotas_and_compacted_records_reads_under_a_twentieth_of_the_store()
     {
         _settings = new StoreSettings { SegmentCapacity = 4 << 20 };

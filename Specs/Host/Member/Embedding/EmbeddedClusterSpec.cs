@@ -83,7 +83,7 @@ public sealed class EmbeddedClusterSpec : IDisposable
         }
     }
 
-    [Fact]
+    [UnixFact("the error texts of libc")]
     public async Task Application_whose_peer_port_is_taken_hears_it_when_it_starts()
     {
         using var other = new TcpListener(IPAddress.Loopback, new Uri(_cluster.Split(',')[0].Split('=')[1]).Port);

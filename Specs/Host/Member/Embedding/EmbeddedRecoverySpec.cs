@@ -158,7 +158,7 @@ public sealed class EmbeddedRecoverySpec
         Assert.Equal(2, EmbeddedMember.Get(survivor.System).Runtime.Start.Directory.Metadata!.MemberIdsWhenForced);
     }
 
-    [Theory]
+    [LinuxTheory("the detection of a moved directory")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Restart_after_the_directory_was_moved_creates_nothing_and_succeeds_once_it_is_back(bool writesMeanwhile)

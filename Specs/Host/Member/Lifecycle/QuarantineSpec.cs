@@ -11,20 +11,24 @@ public sealed class QuarantineSpec : IDisposable
     private readonly TempDir _dir = new();
 
     /// <summary>On another file system, as behind a mount point.</summary>
-    private readonly DirectoryInfo _volume = Directory.CreateDirectory($"/dev/shm/actor-etcd-specs-{Guid.NewGuid():n}");
+    private readonly DirectoryInfo _volume = new($"/dev/shm/actor-etcd-specs-{Guid.NewGuid():n}");
 
     public void Dispose()
     {
         _dir.Dispose();
-        _volume.Delete(recursive: true);
+        if (Directory.Exists(_volume.FullName))
+        {
+            _volume.Delete(recursive: true);
+        }
     }
 
-    [Theory]
+    [LinuxTheory("/dev/shm")]
     [InlineData("data", null)]
     [InlineData("data/member/wal", null)]
     [InlineData("wal", "wal")]
     public void Directory_linked_to_another_volume_stays_in_place_and_keeps_its_files(string linked, string? wal)
     {
+        _volume.Create();
         string link = Path.Combine(_dir.Path, linked);
         Directory.CreateDirectory(Path.GetDirectoryName(link)!);
         Directory.CreateSymbolicLink(link, _volume.FullName);

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Specs.Host.Support;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Transport;
@@ -21,7 +22,7 @@ public sealed class SourceAddressSpec : IDisposable
 
     public void Dispose() => _peer.Dispose();
 
-    [Fact]
+    [LinuxFact("a loopback interface with all of 127.0.0.0/8")]
     public async Task Transport_dials_from_the_source_address()
     {
         var (self, other) = (PeerSystem.NewMember(1), new ActorEtcd.Members.Member(new MemberId(2), "m2", [PeerUrl], []));
@@ -39,7 +40,7 @@ public sealed class SourceAddressSpec : IDisposable
         Assert.Equal(Source, await CallerAsync());
     }
 
-    [Fact]
+    [LinuxFact("a loopback interface with all of 127.0.0.0/8")]
     public async Task Start_up_query_comes_from_the_source_address()
     {
         using var stop = new CancellationTokenSource();

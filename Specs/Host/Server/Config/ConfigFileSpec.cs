@@ -12,7 +12,7 @@ public sealed class ConfigFileSpec : IDisposable
 
     public void Dispose() => _dir.Dispose();
 
-    [Fact]
+    [UnixFact("a choice of cipher suites")]
     public void File_gives_every_kind_of_value()
     {
         var options = ServerOptionsReader.Read(Read("""

@@ -20,7 +20,7 @@ public sealed class FixedChoicesSpec : IDisposable
 
     public void Dispose() => _dir.Dispose();
 
-    [Fact]
+    [UnixFact("a choice of cipher suites")]
     public void Flags_in_another_letter_case_take_effect()
     {
         var key = Path.Combine(_dir.Path, "Key");

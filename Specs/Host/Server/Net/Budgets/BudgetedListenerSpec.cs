@@ -306,7 +306,7 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
         await UntilUsedAsync(ClientResource.Streams, static used => used == 0);
     }
 
-    [Fact]
+    [LinuxFact("/proc")]
     public async Task Accepted_socket_has_tcp_keepalive()
     {
         const string KeepAliveTimer = "02:";

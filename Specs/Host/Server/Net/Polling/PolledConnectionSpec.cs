@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Host.Server.Net.Polling;
+using ActorEtcd.Specs.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -22,7 +23,7 @@ public sealed class PolledConnectionSpec : IDisposable
         _pipes.Dispose();
     }
 
-    [Fact]
+    [LinuxFact("epoll")]
     public async Task Clients_are_served_by_the_pool_while_others_hold_all_threads_that_may_serve()
     {
         var released = new TaskCompletionSource();
@@ -44,7 +45,7 @@ public sealed class PolledConnectionSpec : IDisposable
         }
     }
 
-    [Fact]
+    [LinuxFact("epoll")]
     public async Task Bytes_of_many_clients_arrive_whole_and_in_order()
     {
         byte[] sent = [.. Enumerable.Range(0, 300_000).Select(static at => (byte)(at % 251))];
@@ -62,7 +63,7 @@ public sealed class PolledConnectionSpec : IDisposable
         })).WaitAsync(WaitTimeout);
     }
 
-    [Fact]
+    [LinuxFact("epoll")]
     public async Task Close_ends_the_wait_for_bytes_and_what_was_sent_arrives()
     {
         var (client, server) = Connect();
@@ -76,7 +77,7 @@ public sealed class PolledConnectionSpec : IDisposable
         Assert.Equal((3, 0), (await client.ReceiveAsync(new byte[9]), await client.ReceiveAsync(new byte[9])));
     }
 
-    [Fact]
+    [LinuxFact("epoll")]
     public async Task Abort_ends_a_read_and_a_send_that_the_client_does_not_take()
     {
         var (_, server) = Connect();
@@ -89,7 +90,7 @@ public sealed class PolledConnectionSpec : IDisposable
         await Assert.ThrowsAsync<SocketException>(() => sent.WaitAsync(WaitTimeout));
     }
 
-    [Fact]
+    [LinuxFact("epoll")]
     public async Task Reset_by_the_client_fails_the_read()
     {
         var (client, server) = Connect();
@@ -100,7 +101,7 @@ public sealed class PolledConnectionSpec : IDisposable
         await Assert.ThrowsAsync<SocketException>(() => received.WaitAsync(WaitTimeout));
     }
 
-    [Fact]
+    [LinuxFact("epoll")]
     public async Task Transport_for_tls_loses_no_byte_to_reads_that_are_cancelled()
     {
         byte[] sent = [.. Enumerable.Range(0, 100_000).Select(static at => (byte)(at % 251))];

@@ -274,7 +274,7 @@ public sealed class ClientTlsSpec : IDisposable
         Assert.Contains("CN=s", await ShownAsync(server, client, asks: true), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LinuxTheory("TLS by OpenSSL")]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
     public async Task Ed25519_certificates_are_shown_by_server_and_client(SslProtocols version)
@@ -289,7 +289,7 @@ public sealed class ClientTlsSpec : IDisposable
         Assert.Equal("HTTP/2.0 hello", await GetAsync(server, HttpVersion.Version20, _authority.Issue("alice")));
     }
 
-    [Fact]
+    [LinuxFact("TLS by OpenSSL")]
     public void Ed25519_certificate_with_the_key_of_another_is_one_line_with_both_files()
     {
         TlsFiles one = Ed25519Files.Issue(_authority, _dir.Path, "one");
@@ -299,7 +299,7 @@ public sealed class ClientTlsSpec : IDisposable
             $"cannot use the certificate {one.Certificate} with the key {two.Key}: tls: private key does not match public key", refused.Message);
     }
 
-    [Fact]
+    [UnixFact("symbolic links without a privilege")]
     public async Task Files_renewed_behind_a_symbolic_link_are_used_from_the_next_connection_on()
     {
         string link = Path.Combine(_dir.Path, "..data");

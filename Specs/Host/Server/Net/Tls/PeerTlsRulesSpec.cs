@@ -163,7 +163,7 @@ public sealed class PeerTlsRulesSpec : IDisposable
         Assert.NotNull((await ShakeHandsAsync(one, two)).Calling);
     }
 
-    [Fact]
+    [UnixFact("symbolic links without a privilege")]
     public async Task Certificate_renewed_behind_a_symbolic_link_is_shown_on_the_next_connection()
     {
         TlsFiles old = FilesOf(_root, "old");

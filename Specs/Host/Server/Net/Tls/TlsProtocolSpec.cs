@@ -1,6 +1,7 @@
 using System.Security.Authentication;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Net.Tls;
@@ -24,7 +25,7 @@ public sealed class TlsProtocolSpec
         => Assert.Contains(
             reason, Assert.Throws<ConfigException>(() => TlsProtocol.Parse(min, max, suites)).Message, StringComparison.Ordinal);
 
-    [Fact]
+    [UnixFact("a choice of cipher suites")]
     public void Suites_go_by_their_names_in_go()
         => Assert.NotNull(TlsProtocol.Parse("", "", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305").CipherSuites);
 }

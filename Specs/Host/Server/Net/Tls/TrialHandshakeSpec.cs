@@ -50,7 +50,7 @@ public sealed class TrialHandshakeSpec : IDisposable
         Assert.NotEqual(first, server.Certificate.Thumbprint);
     }
 
-    [Fact]
+    [LinuxFact("TLS by OpenSSL")]
     public void Cipher_suites_are_a_problem_only_if_none_fits_the_key()
     {
         var files = Good("server");

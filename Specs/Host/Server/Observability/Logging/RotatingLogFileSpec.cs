@@ -66,7 +66,7 @@ public sealed class RotatingLogFileSpec : IDisposable
         Assert.Equal(["100000000000000\n", "200000000000000\n"], Aside().Select(File.ReadAllText));
     }
 
-    [Fact]
+    [UnixFact("Unix datagram sockets")]
     public void Journal_gets_severity_and_line()
     {
         string path = Path.Combine(_dir.Path, "journal");
@@ -82,7 +82,7 @@ public sealed class RotatingLogFileSpec : IDisposable
         Assert.Equal("PRIORITY=4\nSYSLOG_IDENTIFIER=actor-etcd\nMESSAGE={}\n", Encoding.ASCII.GetString(buffer, 0, count));
     }
 
-    [Fact]
+    [UnixFact("Unix datagram sockets")]
     public void Journal_with_a_new_socket_gets_the_next_line()
     {
         string path = Path.Combine(_dir.Path, "journal");
