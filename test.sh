@@ -8,33 +8,40 @@
 #
 # 'processes' and --all first run Specs/install.sh and publish the program, unless ACTOR_ETCD_BINARY names one.
 # Further arguments are passed to 'dotnet test', whose whole output goes to .cache/specs.log.
+
+# This script, Specs/build.sh and Specs/layers.sh must work with macOS's bash 3.2 and BSD tools.
+# In that bash, an empty array counts as an unset variable.
 set -uo pipefail
-cd "$(dirname "$0")"
+cd "$(dirname "$0")" || exit
 source Specs/build.sh
 
-layers=() options=() filter='' all=''
+layers='' options=() filter='' all=''
 while [[ $# -gt 0 && $1 != -* ]]; do
-  case ${1,,} in
-    actors | persistence | host | processes) layer=${1,,}; layers+=("${layer^}"); shift ;;
+  case $(tr '[:upper:]' '[:lower:]' <<< "$1") in
+    actors) layers+=' Actors' ;;
+    persistence) layers+=' Persistence' ;;
+    host) layers+=' Host' ;;
+    processes) layers+=' Processes' ;;
     *) echo "test.sh: unknown layer '$1'; choose from actors, persistence, host and processes" >&2; exit 2 ;;
   esac
+  shift
 done
 while [ $# -gt 0 ]; do
   case $1 in
     --all) all=yes ;;
     --filter) filter=${2:?--filter needs an expression}; shift ;;
     --filter[=:]*) filter=${1#--filter?} ;;
-    -h | --help) sed -n '2,10s/^# \?//p' test.sh; exit ;;
+    -h | --help) sed -n '2,10s/^# \{0,1\}//p' test.sh; exit ;;
     *) options+=("$1") ;;
   esac
   shift
 done
 
-[[ -z $all || ${#layers[@]} -gt 0 ]] || layers=(Actors Persistence Host Processes)
-[[ ${layers[*]} == *Processes* ]] && needs_programs=yes || needs_programs=''
-if [ ${#layers[@]} -eq 0 ]; then
-  layers=(Actors Persistence Host)
-  [ -z "$filter" ] || mapfile -t layers < <(Specs/layers.sh "$filter")
+[[ -z $all || -n $layers ]] || layers='Actors Persistence Host Processes'
+[[ $layers == *Processes* ]] && needs_programs=yes || needs_programs=''
+if [ -z "$layers" ]; then
+  layers='Actors Persistence Host'
+  [ -z "$filter" ] || layers=$(Specs/layers.sh "$filter")
 fi
 if [ -z "$filter" ]; then
   filter='Category!=Long'
@@ -51,8 +58,9 @@ status=0
 # Reduces the runner's output to the failures and a line of progress every 20 seconds, and keeps the start of each failure for the end.
 report() {
   local line outcome='' finished=0 shown=$SECONDS kept=0
+  local result='^  (Passed|Failed|Skipped) ActorEtcd\.'
   while IFS= read -r line; do
-    if [[ $line =~ ^\ \ (Passed|Failed|Skipped)\ ActorEtcd\. ]]; then
+    if [[ $line =~ $result ]]; then
       outcome=${BASH_REMATCH[1]} kept=12
       echo "$outcome" >> "$results/outcomes"
       ((++finished))
@@ -81,13 +89,13 @@ print_slowest() {
       for (i = 1; i < words; i += 2) seconds[name] += word[i] * unit[word[i + 1]]
     }
     END { for (name in seconds) if (seconds[name] >= 1) printf "%5d s  %s\n", seconds[name], name }
-  ' "$log" | sort -rn | sed -n '1s/^/slowest specs:\n/; 1,10p'
+  ' "$log" | sort -rn | awk 'NR == 1 { print "slowest specs:" } NR <= 10'
 }
 
 # Each layer references the ones below it, so building the highest builds them all.
 assemblies=()
 for layer in Actors Persistence Host Processes; do
-  [[ ${layers[*]} == *$layer* ]] || continue
+  [[ $layers == *$layer* ]] || continue
   highest=Specs/$layer
   assemblies+=("$highest/bin/Release/net10.0/ActorEtcd.Specs.$layer.dll")
 done
@@ -100,9 +108,13 @@ if [ -n "$needs_programs" ]; then
 fi
 
 # A shell's background jobs ignore interrupts, and so would some programs that the specs start and interrupt.
+# Only a recent GNU env can undo that.
+runner=(dotnet test)
+env --default-signal=INT true 2> /dev/null && runner=(env --default-signal=INT dotnet test)
+
 # RunnerSettings keeps the collector's setting from the programs that specs start.
-env --default-signal=INT DOTNET_GCgen0size=4000000 \
-  dotnet test "${assemblies[@]}" --nologo --logger "console;verbosity=normal" --filter "$filter" "${options[@]}" 2>&1 |
+DOTNET_GCgen0size=4000000 "${runner[@]}" "${assemblies[@]}" --nologo --logger "console;verbosity=normal" \
+  --filter "$filter" ${options[@]+"${options[@]}"} 2>&1 |
   tee "$log" | report || status=1
 
 print_slowest

@@ -2,7 +2,7 @@
 # Prints the layers whose specs a filter of 'dotnet test' can match, so that test.sh builds no others.
 # It understands parts of names, joined by '|'. For any other filter, or an unknown part, it prints every layer.
 set -u
-cd "$(dirname "$0")"
+cd "$(dirname "$0")" || exit
 all=(Actors Persistence Host Processes)
 
 # Prints the full name of every spec. A class can inherit specs from one in a lower layer, as with the contracts.
@@ -31,11 +31,12 @@ names() {
 every_layer() { printf '%s\n' "${all[@]}"; exit; }
 
 parts=${1//FullyQualifiedName[~=]/}
-[[ $parts =~ ^[A-Za-z0-9_.|]+$ ]] || every_layer
+only_names='^[A-Za-z0-9_.|]+$'
+[[ $parts =~ $only_names ]] || every_layer
 known=$(names)
 
 # An unknown part may name specs that the patterns above miss. The run would pass on the other parts alone.
 for part in ${parts//|/ }; do
   grep -qiF "$part" <<< "$known" || every_layer
 done
-grep -iF "${parts//|/$'\n'}" <<< "$known" | cut -d. -f3 | sort -u
+grep -iF "$(tr '|' '\n' <<< "$parts")" <<< "$known" | cut -d. -f3 | sort -u

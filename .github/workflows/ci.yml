@@ -72,3 +72,44 @@ jobs:
           name: log-${{ matrix.step }}
           path: .cache/specs.log
           include-hidden-files: true
+
+  # The README's two commands, with nothing but the SDK. These platforms are not supported yet, so they hold up no release.
+  readme:
+    continue-on-error: true
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - os: ubuntu-24.04-arm
+            test: ./test.sh
+          - os: macos-15
+            test: /bin/bash test.sh
+          - os: windows-2025
+            test: dotnet test -c Release
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+
+      - name: Run the tests
+        run: ${{ matrix.test }}
+
+      # This comes last, because Windows cannot rebuild a program that runs. The runner ends it with the job.
+      - name: Serve a client
+        if: ${{ !cancelled() }}
+        run: |
+          dotnet run --project Host -c Release > server.log 2>&1 &
+          trap 'cat server.log' EXIT
+          curl --fail --silent --show-error --retry 120 --retry-delay 5 --retry-all-errors http://127.0.0.1:2379/health
+          etcdctl() { dotnet Host/bin/Release/net10.0/actor-etcd.dll ctl "$@"; }
+          etcdctl put greeting hello
+          etcdctl get greeting | grep hello
