@@ -16,11 +16,15 @@ internal static class KvHasher
     /// </param>
     public static uint Hash(StoreView view, KeyTree keys, long compactRevision, long revision, long bumpedRevision = 0)
     {
-        var kept = new KeptCollector { Compact = compactRevision, Revision = revision, Kept = [], Survivors = [] };
-        keys.Visit(KeyBounds.All, ref kept);
+        // Counted first: a list that grows takes up to three times the memory, beside an index that may fill the heap.
+        var counts = new KeptCollector { Compact = compactRevision, Revision = revision };
+        keys.Visit(KeyBounds.All, ref counts);
 
         // etcd skips compacted revisions only if the set of revisions to keep is not empty.
-        var old = kept.IsAnyLive || bumpedRevision > 0 ? kept.Kept : kept.Survivors;
+        var takesSurvivors = !counts.IsAnyLive && bumpedRevision <= 0;
+        var old = new List<RevisionNode>(takesSurvivors ? counts.Survivors : counts.Kept);
+        var collector = counts with { Found = old, TakesSurvivors = takesSurvivors };
+        keys.Visit(KeyBounds.All, ref collector);
         old.Sort((left, right) => left.Revision.CompareTo(right.Revision));
         var crc = Crc32C.Compute("key"u8);
         var ahead = new ReadAhead();
@@ -66,11 +70,16 @@ internal static class KvHasher
         public long Compact;
         public long Revision;
 
-        /// <summary>The changes at or before the compaction that are still the newest at the hashed revision, without tombstones.</summary>
-        public List<RevisionNode> Kept;
+        public bool TakesSurvivors;
 
-        /// <summary>The changes that were the newest at the compact revision, without tombstones.</summary>
-        public List<RevisionNode> Survivors;
+        /// <summary>Receives the kept changes, or all survivors.</summary>
+        public List<RevisionNode>? Found;
+
+        /// <summary>The number of puts that were the newest change of their key at the compact revision.</summary>
+        public int Survivors;
+
+        /// <summary>How many of them are still the newest at the hashed revision.</summary>
+        public int Kept;
 
         /// <summary>Whether any key exists at the revision.</summary>
         public bool IsAnyLive;
@@ -78,18 +87,16 @@ internal static class KvHasher
         public bool Visit(Bytes key, RevisionNode head)
         {
             var newest = head.At(Revision);
-            if (newest is { IsTombstone: false } node)
+            IsAnyLive |= newest is { IsTombstone: false };
+            if (newest?.At(Compact) is { IsTombstone: false } survivor)
             {
-                IsAnyLive = true;
-                if (node.Main <= Compact)
+                var isKept = newest.Value.Main <= Compact;
+                Survivors++;
+                Kept += isKept ? 1 : 0;
+                if (isKept || TakesSurvivors)
                 {
-                    Kept.Add(node);
+                    Found?.Add(survivor);
                 }
-            }
-
-            if (!IsAnyLive && newest?.At(Compact) is { IsTombstone: false } survivor)
-            {
-                Survivors.Add(survivor);
             }
 
             return true;

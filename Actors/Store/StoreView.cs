@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections;
 using System.Collections.Immutable;
 using System.ComponentModel;
 using ActorEtcd.Messages;
@@ -16,6 +17,9 @@ public sealed class StoreView
     /// <summary>The published length of the last segment, which the writer may have taken further since.</summary>
     private readonly int _lastLength;
     private KeyTree? _keys;
+
+    /// <summary>In place of the index: by position, whether each record up to the compact revision is kept.</summary>
+    private BitArray? _kept;
 
     internal StoreView(
         KeyTree keys,
@@ -75,6 +79,9 @@ public sealed class StoreView
     /// <summary>The compactions since the previous view, each with the compact revision before it. This view still has their records.</summary>
     internal ImmutableArray<(long Previous, long Revision)> NewCompactions { get; init; } = [];
 
+    /// <summary>The segments that the view keeps readable, also after the store has deleted them.</summary>
+    internal long[] SegmentIds => [.. _segments.Select(static segment => segment.Id)];
+
     /// <summary>The number of live keys.</summary>
     public int KeyCount { get; }
 
@@ -88,6 +95,25 @@ public sealed class StoreView
     {
         var copy = (StoreView)MemberwiseClone();
         copy._keys = null;
+        return copy;
+    }
+
+    /// <summary>
+    /// A view for <see cref="Records"/> and <see cref="Outline"/> alone, which takes a bit for each record instead of
+    /// keeping the index in memory. Making it reads the outline.
+    /// </summary>
+    internal StoreView WithRecordsOnly(CancellationToken cancellation)
+    {
+        var kept = new BitArray(_segments.Sum(static segment => segment.Records));
+        var position = 0;
+        foreach (var (_, isKept) in OutlineOfAll().TakeWhile(next => next.Record.Revision.Main <= CompactRevision))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            kept[position++] = isKept;
+        }
+
+        var copy = WithoutIndex();
+        copy._kept = kept;
         return copy;
     }
 
@@ -149,15 +175,19 @@ public sealed class StoreView
     /// </summary>
     internal IEnumerable<StoreRecord> Records() =>
         EventsUnchecked(fromRevision: 0, Revision)
-            .Where(record => IsKept(record.Key, record.Revision, record.IsTombstone));
+            .Where((record, position) => IsKept(position, record.Key, record.Revision, record.IsTombstone));
 
     /// <summary>
     /// The <see cref="Records"/>, for their revisions and lengths alone. Those that a summary lists are neither read
     /// nor verified, so their bytes must not be used.
     /// </summary>
-    internal IEnumerable<StoreRecord> Outline()
+    internal IEnumerable<StoreRecord> Outline() =>
+        OutlineOfAll().Where(static next => next.IsKept).Select(static next => next.Record);
+
+    private IEnumerable<(StoreRecord Record, bool IsKept)> OutlineOfAll()
     {
         byte[] buffer = [];
+        var records = 0;
         var ahead = new ReadAhead();
         foreach (var segment in _segments)
         {
@@ -176,10 +206,8 @@ public sealed class StoreView
                     : RecordSummary.Read(ref summary);
                 var payload = segment.Slice(offset, next.Length)[RecordFrame.HeaderSize..];
                 (position, offset) = (end - summary.Length, offset + next.Length);
-                if (IsKept(next.Key, next.Revision, next.IsTombstone))
-                {
-                    yield return new StoreRecord(next.Revision, payload, next.IsTombstone);
-                }
+                var isKept = IsKept(records++, next.Key, next.Revision, next.IsTombstone);
+                yield return (new StoreRecord(next.Revision, payload, next.IsTombstone), isKept);
             }
         }
     }
@@ -292,10 +320,10 @@ public sealed class StoreView
         return (frames.WrittenMemory, IsEnd: true);
     }
 
-    private bool IsKept(ReadOnlySpan<byte> key, Revision revision, bool isTombstone) =>
+    private bool IsKept(int position, ReadOnlySpan<byte> key, Revision revision, bool isTombstone) =>
         revision.Main > CompactRevision
-        || (Keys.Find(key)?.At(CompactRevision)?.Revision == revision
-            && (!isTombstone || revision.Main == CompactRevision));
+        || (_kept?[position] ?? (Keys.Find(key)?.At(CompactRevision)?.Revision == revision
+            && (!isTombstone || revision.Main == CompactRevision)));
 
     private static (StoreRecord Record, int FrameLength) ReadAt(Segment segment, int offset)
     {

@@ -22,12 +22,16 @@ internal static class EtcdExport
 
     /// <param name="state">What to write.</param>
     /// <param name="version">The etcd version that this server is compatible with.</param>
-    public static IReadOnlyList<BboltBucket> Buckets(CapturedState state, Version version)
+    /// <param name="cancellation">Ends the pass over the store's keys.</param>
+    public static IReadOnlyList<BboltBucket> Buckets(
+        CapturedState state, Version version, CancellationToken cancellation = default)
     {
+        // A slow reader must not keep an index in memory that the store has long replaced.
+        var view = state.View.WithRecordsOnly(cancellation);
         var members = state.State.Members.Members.Values;
         return
         [
-            new(EtcdSchema.Key, Items(state.View.Records())) { Outline = Items(state.View.Outline()) },
+            new(EtcdSchema.Key, Items(view.Records())) { Outline = Items(view.Outline()) },
             new(EtcdSchema.Meta, Meta(state, version)),
             new(EtcdSchema.Lease, InOrder(state.State.Leases.Select(LeaseItem))),
             new(EtcdSchema.Alarm, InOrder(state.State.Alarms.Select(AlarmItem))),

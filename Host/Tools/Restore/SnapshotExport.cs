@@ -14,7 +14,7 @@ internal static class SnapshotExport
     public static void Write(RestoredState state, string path, Version version, RestoreProgress progress, CancellationToken cancellation)
     {
         var captured = new CapturedState(state.Publish(), state.Applier.CaptureState(), state.Applier.Configuration);
-        var database = BboltWriter.Plan(EtcdExport.Buckets(captured, version), cancellation);
+        var database = BboltWriter.Plan(EtcdExport.Buckets(captured, version, cancellation), cancellation);
         var part = path + ".part";
         try
         {

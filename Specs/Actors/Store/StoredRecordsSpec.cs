@@ -108,6 +108,23 @@ public sealed class StoredRecordsSpec
         Assert.Empty(_store.Changes);
     }
 
+    [Fact]
+    public void Hash_of_compacted_keys_takes_one_cursor_of_memory_for_each()
+    {
+        const int Keys = 17_000;
+        var store = new MvccStore(new MemorySegmentStorage(), new AllLeases(), new StoreSettings());
+        for (var key = 0; key < Keys; key++)
+        {
+            store.Put(new PutRequest($"{key}", "value", LeaseId.None));
+        }
+
+        store.Compact(store.Revision);
+        var view = store.Publish(1, 1).View;
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        view.HashKv(0);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Keys * 32);
+    }
+
     private static MvccStore NewStore(ISegmentStorage storage) => new(storage, new AllLeases(), Settings);
 
     private static Segment SealFirst(ISegmentStorage storage, MvccStore store)

@@ -32,6 +32,8 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
     private readonly UserShares _planning = new("snapshots in progress", 1);
     private readonly Version _version = Version.Parse(version);
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public void Register(GrpcMethodTable table)
         => table.ServerStream(Rpcs.Snapshot, SnapshotRequest.Parser, ServeAsync);
 
@@ -55,23 +57,31 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
         var grant = await node.GrantAdminAsync(CallCredentials.Of(call));
         call.Reserve(ReservedBytes);
         await CatchUpAsync(cancellation);
+        long[] segments = [];
         var database = await _planning.RunInTurnAsync(node.TenantOf(CallCredentials.Of(call)), call, async () =>
         {
             var state = await node.CaptureStateAsync();
+            segments = state.View.SegmentIds;
 
             // May read the whole store without a pause, which threads that serve requests should not do.
             return await Task.Factory.StartNew(
-                () => BboltWriter.Plan(EtcdExport.Buckets(state, _version), cancellation),
+                () => BboltWriter.Plan(EtcdExport.Buckets(state, _version, cancellation), cancellation),
                 cancellation,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default);
         });
+        await using var space = new SnapshotSpaceGuard(node, call, segments, Time);
         await using var sending = new Sending(call, database.Length, EtcdExport.StorageVersion(_version).ToString(3));
         foreach (var block in database.Blocks(cancellation))
         {
             if (grant.Check() is not EtcdError.None and var refusal)
             {
                 throw new EtcdException(refusal);
+            }
+
+            if (space.MustEnd)
+            {
+                throw new EtcdException(EtcdError.NoSpace);
             }
 
             if (!await sending.AddAsync(block))
