@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace ActorEtcd.Alarms;
 
-/// <summary>Counters of hash checks and scrubbing since start. Each has one writer and can be read from any thread.</summary>
+/// <summary>Counters of hash checks and scrubbing since start. Each can be read from any thread.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HashCheckCounters
 {
@@ -20,10 +20,10 @@ public sealed class HashCheckCounters
     /// <summary>Bytes of sealed segments that were read back with a valid checksum.</summary>
     public long VerifiedBytes => Volatile.Read(ref _verifiedBytes);
 
-    /// <summary>Corrupt segments that were repaired from peers.</summary>
+    /// <summary>Corrupt segments that were repaired from peers, or purged.</summary>
     public long Mended => Volatile.Read(ref _repaired);
 
-    internal void CountRepaired() => Volatile.Write(ref _repaired, _repaired + 1);
+    internal void CountRepaired() => Interlocked.Increment(ref _repaired);
 
     internal void CountComparison(bool isDifferent)
     {

@@ -8,12 +8,13 @@ namespace ActorEtcd.Alarms;
 
 /// <summary>
 /// Continuously reads sealed segments back from disk at a bounded rate, to find corruption before a request does. It reports a corrupt
-/// segment to the root, which has it repaired from peers or stops the node so that the next start recovers. A corrupt state segment is
+/// segment to the root, which has it repaired or purged, or stops the node so that the next start recovers. A corrupt state segment is
 /// replaced by a new checkpoint. A temporarily unreadable segment is skipped until the next pass.
 /// <code>
 /// Due             verifies the next segment
 /// VerifySegment   verifies that segment now, or after the repair in progress; also arrives from the event stream
 /// SegmentRepaired   verifies the repaired segment; if it is intact, it is eligible for repair again
+/// PurgeAccepted   goes on with the other segments
 /// </code>
 /// </summary>
 internal sealed class ScrubActor : UntypedActor, IWithTimers
@@ -32,6 +33,7 @@ internal sealed class ScrubActor : UntypedActor, IWithTimers
     private readonly HashSet<long> _wanted = [];
     private readonly HashSet<long> _repaired = [];
     private long _last;
+    private long _passEnd;
     private bool _isRepairing;
 
     public ScrubActor(ISegmentStorage storage, long bytesPerSecond, HashCheckCounters counters)
@@ -56,18 +58,24 @@ internal sealed class ScrubActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
+            case Due when _isRepairing:
+                Next(Pause);
+                break;
             case Due:
                 _asked.Clear();
-                VerifyNext();
-                break;
-            case VerifySegment verify when _isRepairing:
-                _wanted.Add(verify.Id);
+                ContinuePass();
                 break;
             case VerifySegment verify:
                 Verify(verify.Id);
                 break;
             case SegmentRepaired repaired:
-                GoOn(repaired.Segment.Id);
+                _repaired.Add(repaired.Segment.Id);
+                _wanted.Add(repaired.Segment.Id);
+                _asked.Clear();
+                EndRepair();
+                break;
+            case PurgeAccepted:
+                EndRepair();
                 break;
             default:
                 Unhandled(message);
@@ -75,75 +83,67 @@ internal sealed class ScrubActor : UntypedActor, IWithTimers
         }
     }
 
-    // At most once per interval, because many readers may hit the same corrupt record.
+    // A pass ends with the segments that existed when it began, or fast writes would keep it from ever ending.
+    private void ContinuePass()
+    {
+        _passEnd = _last == 0 ? _storage.NewestId : _passEnd;
+        var (id, wait) = VerifyAfter(_last);
+        var isLast = id >= _passEnd;
+        _last = isLast ? 0 : id;
+        Next(isLast ? wait + Pause : wait);
+    }
+
+    // At most once per interval, because many readers may hit the same corrupt record. The pass keeps its place.
     private void Verify(long id)
     {
-        if (_asked.Add(id))
+        if (_isRepairing)
         {
-            _last = id - 1;
-            VerifyNext();
+            _wanted.Add(id);
+        }
+        else if (_asked.Add(id))
+        {
+            VerifyAfter(id - 1);
         }
     }
 
-    private void GoOn(long repaired)
+    private void EndRepair()
     {
         _isRepairing = false;
-        _repaired.Add(repaired);
-        _asked.Clear();
-        Verify(repaired);
-        foreach (var id in _wanted.Where(id => id != repaired).ToArray())
-        {
-            if (!_isRepairing)
-            {
-                _wanted.Remove(id);
-                Verify(id);
-            }
-        }
-
-        if (!_isRepairing)
-        {
-            _wanted.Clear();
-        }
+        long[] wanted = [.. _wanted];
+        _wanted.Clear();
+        Array.ForEach(wanted, Verify);
     }
 
-    private void VerifyNext()
+    // Returns the segment that it has read, or 0 if there is none, and how long the pass waits after it.
+    private (long Id, TimeSpan Wait) VerifyAfter(long after)
     {
         try
         {
-            Verify();
+            return _storage.VerifyNext(after) is { } verified ? (verified.Id, Count(verified)) : (0, Pause);
         }
         catch (SegmentCorruptedException corruption) when (corruption.Info is { IsState: true } state)
         {
             // The state is intact in memory, so a new checkpoint replaces the corrupt file.
             _log.Warning("found a corrupt checkpoint, saving a new one: {0}", corruption.Message);
             Context.Parent.Tell(CheckpointNow.Instance);
-            _last = state.Id;
-            Next(Pause);
+            return (state.Id, Pause);
         }
         catch (SegmentCorruptedException corruption)
         {
-            Timers.Cancel(nameof(Due));
             _isRepairing = true;
-            Context.Parent.Tell(new StateCorrupted(corruption.Message, corruption.Info));
+            Context.Parent.Tell(new StateCorrupted(corruption.Message, corruption.Info) { IsScrubbed = true });
+            return (corruption.Info?.Id ?? after, Pause);
         }
         catch (SegmentUnreadableException failure)
         {
             _log.Warning("failed to verify data on disk, retrying later: {0}", failure.Message);
-            _last = failure.Id;
-            Next(Pause);
+            return (failure.Id, Pause);
         }
     }
 
-    private void Verify()
+    // Returns the time that reading the segment may take at the configured rate.
+    private TimeSpan Count(SegmentInfo verified)
     {
-        if (_storage.VerifyNext(_last) is not { } verified)
-        {
-            _last = 0;
-            Next(Pause);
-            return;
-        }
-
-        _last = verified.Id;
         if (_repaired.Remove(verified.Id))
         {
             Context.Parent.Tell(new SegmentIntact(verified.Id));
@@ -151,7 +151,7 @@ internal sealed class ScrubActor : UntypedActor, IWithTimers
 
         _counters.CountVerified(verified.Length);
         var speedup = _storage.HasUnverified ? FirstPassSpeedup : 1;
-        Next(TimeSpan.FromSeconds((double)verified.Length / _bytesPerSecond / speedup));
+        return TimeSpan.FromSeconds((double)verified.Length / _bytesPerSecond / speedup);
     }
 
     private void Next(TimeSpan after) => Timers.StartSingleTimer(nameof(Due), Due.Instance, after);

@@ -12,6 +12,7 @@ internal sealed partial class ApplyActor
     private readonly RepairRetryBudget _upkeepRetries = new();
     private readonly MaintenancePace _pace = new();
     private bool _upkeepScheduled;
+    private bool _isRewriteOverdue;
     private TimeSpan? _compactingSince;
 
     // A defragmentation request moves through these lists in order. It waits for the rewrites, then for a checkpoint to start, then for
@@ -53,7 +54,26 @@ internal sealed partial class ApplyActor
     private void DoMaintenance()
     {
         _upkeepScheduled = false;
+        var (wasCompacting, applying) = (_applier.Store.IsCompacting, _pace.Applying);
+        RunSlice();
+        DecidePurge();
+        if (_applier.Store.IsCompacting)
+        {
+            return;
+        }
 
+        // Rewrites wait for a compaction. If every batch brings one, their only chance is right after it.
+        if (wasCompacting && _isRewriteOverdue)
+        {
+            _pace.Applied(applying);
+            RunSlice();
+        }
+
+        _isRewriteOverdue = wasCompacting;
+    }
+
+    private void RunSlice()
+    {
         // Without the index, a rewrite would take every record for garbage.
         if (!HasIndex)
         {
@@ -85,6 +105,7 @@ internal sealed partial class ApplyActor
         {
             // The next maintenance tick resumes at the same place.
             Context.System.EventStream.Publish(new VerifySegment(corruption.SegmentId));
+            DecidePurge(isBlocked: true);
             return;
         }
 

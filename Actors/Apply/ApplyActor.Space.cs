@@ -28,12 +28,22 @@ internal sealed partial class ApplyActor
     /// <summary>After a failed checkpoint, only rewrites that make the next one smaller go ahead.</summary>
     private long UncopyableUpTo => _hasCheckpointFailed ? _durableMark.LastSegment : 0;
 
+    /// <summary>Dropping a segment copies nothing, and a quiet member has no other reason for a checkpoint.</summary>
+    private bool HoldsMuchGarbage =>
+        _applier.Store.ReclaimedBytes - _durableMark.ReclaimedBytes >= Math.Max(_settings.CheckpointBytes, _stateBytes);
+
     private bool IsCheckpointDueForSpace => _hasCheckpointFailed
+        || HoldsMuchGarbage
         || (_settings.Space.IsLogShort && _bytesSinceCheckpoint >= Math.Max(_settings.CheckpointBytes / ShortLogSpeedup, _stateBytes))
         || (_settings.Space.IsLogLow && Context.System.Scheduler.HighResMonotonicClock >= _nextTrimAt);
 
     private RewriteMark MarkOf(StoreManifest manifest) =>
-        new(_applier.Store.RewrittenBytes, manifest.Segments.Select(static segment => segment.Id).DefaultIfEmpty().Max());
+        new(_applier.Store.RewrittenBytes, manifest.Segments.Select(static segment => segment.Id).DefaultIfEmpty().Max())
+        {
+            ReclaimedBytes = _applier.Store.ReclaimedBytes,
+            Purged = _applier.Store.Purged,
+            CompactedTo = _applier.Store.IsCompacting ? 0 : manifest.CompactRevision,
+        };
 
     private void RequestReserve(long afterGrowthOf)
     {
@@ -57,5 +67,13 @@ internal sealed partial class ApplyActor
     }
 
     /// <summary>How far rewrites had got at a checkpoint, and the newest segment that it names.</summary>
-    private readonly record struct RewriteMark(long RewrittenBytes, long LastSegment);
+    private readonly record struct RewriteMark(long RewrittenBytes, long LastSegment)
+    {
+        public long ReclaimedBytes { get; init; }
+
+        public long Purged { get; init; }
+
+        /// <summary>The compact revision, if that compaction had finished.</summary>
+        public long CompactedTo { get; init; }
+    }
 }

@@ -24,6 +24,7 @@ namespace ActorEtcd.Apply;
 /// Maintenance                              runs one bounded slice of compaction or segment rewriting, and repeats while work remains
 /// AwaitCompaction                     responds when the index holds no compacted revision
 /// Defragment                          rewrites every segment with garbage, takes a checkpoint, then responds
+/// PurgeSegment                        responds whether the corrupt records are all compacted, and if so rewrites
 /// CheckpointNow                       takes a checkpoint unless one is in progress
 /// CheckpointNeeded                    makes a checkpoint due, unless the last one is recent enough
 /// CheckpointTaken, CheckpointFailed   completes the checkpoint in progress
@@ -77,7 +78,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _index = _checkpointIndex = manifest.Index;
         _term = manifest.Term;
         _terms = manifest.Terms ?? TermHistory.From(_index, _term);
-        _durableMark = MarkOf(manifest.Store);
+        _durableMark = MarkOf(manifest.Store) with { Purged = 0 };
         _replicated.Sums.Begin(_index, _applier.Store.WrittenSum, _applier.StateDigest);
         _settings.BackupFeed?.Begin(BackupPositions.Of(_applier, _index, _term), _terms);
     }
@@ -123,6 +124,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             case MaintenanceDue: OnMaintenanceDue(); break;
             case AwaitCompaction wait: Await(wait.Done); break;
             case Defragment defragment: Begin(defragment); break;
+            case PurgeSegment purge: Begin(purge); break;
             case ReleaseIndex: Release(); break;
             case ReplaceState replace: Replace(replace); break;
             case CheckpointNow: TakeCheckpoint(); break;
@@ -422,8 +424,9 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     private void TakeCheckpointWhenDue()
     {
         var share = _applier.Configuration.Voters.Length > 2 ? CheckpointJitter.ShareAfter(_checkpointIndex, _settings.Member) : 1;
+        var isDueForStore = IsCheckpointDueForSpace || IsCheckpointDueForPurge || IsCheckpointDueForCompaction;
         if (!_checkpointInProgress
-            && (IsBehindCheckpointBy(share) || _checkpointIndex < _neededIndex || IsCheckpointDueForSpace)
+            && (IsBehindCheckpointBy(share) || _checkpointIndex < _neededIndex || isDueForStore)
             && Context.System.Scheduler.HighResMonotonicClock >= _nextCheckpointAt)
         {
             TakeCheckpoint();
@@ -442,6 +445,11 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         CountOnCheckpoint();
         var manifest = new CheckpointManifest(_index, _term, _applier.Configuration, _applier.Store.Capture(), Bytes.Empty) { Terms = _terms };
         _markInProgress = MarkOf(manifest.Store);
+        if (_markInProgress.CompactedTo > Math.Max(0, _durableMark.CompactedTo))
+        {
+            _nextCompactionCheckpointAt = Context.System.Scheduler.HighResMonotonicClock + CompactionCheckpointInterval;
+        }
+
         _nextTrimAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
         _listeners.Checkpoint.Tell(new TakeCheckpoint(manifest, _applier.CaptureState()));
     }

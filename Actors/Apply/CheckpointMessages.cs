@@ -35,4 +35,8 @@ internal sealed record CheckpointFailed(long Index, string Reason) : INodeMessag
 
 /// <summary>Data that a checkpoint refers to is corrupt.</summary>
 /// <param name="Segment">The corrupt segment, if any, which peers may be able to repair.</param>
-internal sealed record StateCorrupted(string Reason, SegmentInfo? Segment = null);
+internal sealed record StateCorrupted(string Reason, SegmentInfo? Segment = null)
+{
+    /// <summary>Whether the scrubber found it, and not the opening of a store. The apply actor may then purge it.</summary>
+    public bool IsScrubbed { get; init; }
+}

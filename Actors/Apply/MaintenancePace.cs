@@ -18,6 +18,9 @@ internal sealed class MaintenancePace
     /// <summary>Whether a pause should follow the last slice.</summary>
     public bool IsPauseDue { get; private set; }
 
+    /// <summary>How long requests have taken since the last slice.</summary>
+    public TimeSpan Applying => _applying;
+
     public void Applied(TimeSpan took) => _applying += took;
 
     /// <summary>Runs one slice.</summary>

@@ -35,6 +35,7 @@ namespace ActorEtcd.Nodes;
 /// HistoryConflict     a peer knows this member with unrelated data; the node stops
 /// MemberIdInUse       another process runs as this member; the node stops
 /// CheckpointNow       forwarded to the apply actor
+/// PurgeSegment        likewise
 /// StopNode            stops the log after pending writes, then the other actors
 /// StateCorrupted        starts a repair if a segment is corrupt; otherwise the node stops
 /// SegmentRepaired       opens the state again
@@ -190,6 +191,9 @@ internal sealed class EtcdActor : UntypedActor
                 break;
             case CheckpointNow:
                 _apply.Tell(message);
+                break;
+            case PurgeSegment:
+                _apply.Forward(message);
                 break;
             case StateCorrupted { Segment: not null } corrupted:
                 // The root requested the state from the opener, so it receives the result of the repair.
@@ -437,7 +441,13 @@ internal sealed class EtcdActor : UntypedActor
         _log.Error(cause, "The node has failed and is stopping: {0}", reason);
         if (!_starter.NotStarted(reason, isCorruption))
         {
-            _settings.OnFatal(reason);
+            var isCorrupt = isCorruption || cause is SegmentCorruptedException;
+            _settings.OnFatal(isCorrupt ? $"{reason}. {CorruptionRemedy()}" : reason);
         }
     }
+
+    private string CorruptionRemedy() => _settings.Peers.Members.Any(member => member != _settings.Raft.Id)
+        ? "Check the disk, and start this member again to recover its data from the other members"
+        : "There is no other member to recover from: check the disk, then restore a backup, or salvage what is intact "
+            + $"with {_settings.SalvageCommand}";
 }

@@ -52,6 +52,9 @@ public sealed record EtcdSettings
     /// <summary>Called once, with the reason, if the node fails after it has started.</summary>
     public required Action<string> OnFatal { get; init; }
 
+    /// <summary>How an operator builds a new data directory from this member's, for messages.</summary>
+    internal string SalvageCommand { get; init; } = "`etcdutl snapshot restore`";
+
     /// <summary>Called once when this member is removed from the cluster and must stop.</summary>
     public Action OnRemoved { get; init; } = static () => { };
 

@@ -12,7 +12,8 @@ namespace ActorEtcd.Nodes;
 /// <code>
 /// StateCorrupted       starts a repair, unless the previous repair of this segment did not hold
 /// SegmentRepaired      forwarded to the actor that found the corruption
-/// SegmentRepairFailed   reported to the root
+/// SegmentRepairFailed   asks for a purge if that is still to be tried; otherwise reported to the root
+/// PurgeAccepted        forwarded to the scrubber
 /// SegmentIntact       the repair was verified, so the segment may be repaired again
 /// </code>
 /// </summary>
@@ -21,10 +22,13 @@ internal sealed class RepairActor : UntypedActor
     private readonly EtcdSettings _settings;
     private readonly RemotePeerDirectory _peers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<long, (string Reason, IActorRef By)> _repair = [];
+    private readonly Dictionary<long, (StateCorrupted Report, IActorRef By)> _repair = [];
 
     // If a repaired segment reads back corrupt, the disk is failing and a second attempt is pointless.
     private readonly HashSet<long> _repaired = [];
+
+    // The scrubber finds a segment again until it is deleted, but it is counted once.
+    private readonly HashSet<long> _purged = [];
 
     public RepairActor(EtcdSettings settings)
     {
@@ -34,6 +38,12 @@ internal sealed class RepairActor : UntypedActor
 
     public static Props Props(EtcdSettings settings) => Akka.Actor.Props.Create(() => new RepairActor(settings));
 
+    public static void ReportPurge(ILoggingAdapter log, EtcdSettings settings, string reason)
+    {
+        settings.HashCheckCounters.CountRepaired();
+        log.Warning("dropping corrupt data that is already compacted; no key is affected, but check the disk: {0}", reason);
+    }
+
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Escalate);
 
     protected override void OnReceive(object message)
@@ -41,7 +51,7 @@ internal sealed class RepairActor : UntypedActor
         switch (message)
         {
             case StateCorrupted { Segment: { } segment } corrupted when _repaired.Add(segment.Id):
-                Repair(segment, corrupted.Reason);
+                Repair(segment, corrupted);
                 break;
             case StateCorrupted corrupted:
                 Context.Parent.Tell(new StateCorrupted(corrupted.Reason));
@@ -51,9 +61,16 @@ internal sealed class RepairActor : UntypedActor
                 _settings.HashCheckCounters.CountRepaired();
                 found.By.Tell(repaired);
                 break;
+            case SegmentRepairFailed { Gaps: { } gaps } failed when _repair[failed.Segment.Id].Report.IsScrubbed:
+                _log.Info("cannot fetch the corrupt records of segment {0}: {1}", failed.Segment.Id, failed.Reason);
+                Context.Parent.Tell(new PurgeSegment(failed.Segment, gaps));
+                break;
+            case PurgeAccepted accepted:
+                EndWith(accepted);
+                break;
             case SegmentRepairFailed failed:
                 _log.Warning("failed to repair segment {0}: {1}", failed.Segment.Id, failed.Reason);
-                Context.Parent.Tell(new StateCorrupted(_repair[failed.Segment.Id].Reason));
+                Context.Parent.Tell(new StateCorrupted(_repair[failed.Segment.Id].Report.Reason));
                 break;
             case SegmentIntact intact:
                 _repaired.Remove(intact.Id);
@@ -64,11 +81,25 @@ internal sealed class RepairActor : UntypedActor
         }
     }
 
-    private void Repair(SegmentInfo segment, string reason)
+    private void EndWith(PurgeAccepted accepted)
     {
-        _repair[segment.Id] = (reason, Sender);
-        _log.Warning("found corrupt data, recovering it from the other members: {0}", reason);
-        var others = _settings.Peers.Members.Where(member => member != _settings.Raft.Id).Order().Select(_peers.SegmentsOf);
-        Context.ActorOf(SegmentRepairActor.Props(_settings.Segments, segment, [.. others], _settings.SegmentTransfer));
+        _repair.Remove(accepted.Id, out var found);
+        _repaired.Remove(accepted.Id);
+        if (_purged.Add(accepted.Id))
+        {
+            ReportPurge(_log, _settings, found.Report.Reason);
+        }
+
+        found.By.Tell(accepted);
+    }
+
+    private void Repair(SegmentInfo segment, StateCorrupted report)
+    {
+        _repair[segment.Id] = (report, Sender);
+        var others = _settings.Peers.Members.Where(member => member != _settings.Raft.Id).Order().Select(_peers.SegmentsOf).ToArray();
+        _log.Warning(
+            others.Length > 0 ? "found corrupt data, recovering it from the other members: {0}" : "found corrupt data: {0}",
+            report.Reason);
+        Context.ActorOf(SegmentRepairActor.Props(_settings.Segments, segment, others, _settings.SegmentTransfer));
     }
 }

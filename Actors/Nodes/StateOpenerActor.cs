@@ -51,9 +51,12 @@ internal sealed class StateOpenerActor(EtcdSettings settings) : UntypedActor
         {
             var state = StateSegments.Read(manifest, settings.Segments);
             var store = settings.Store with { Progress = line => _log.Info(line) };
+            Action<SegmentCorruptedException>? purged = open.IsStart
+                ? corruption => RepairActor.ReportPurge(_log, settings, corruption.Message)
+                : null;
             var applier = new Applier(
                 leases => MvccStore.Recover(
-                    settings.Segments, leases, store, manifest.Store, manifest.Index, manifest.Term),
+                    settings.Segments, leases, store, manifest.Store, manifest.Index, manifest.Term, purged),
                 state,
                 manifest.Configuration,
                 settings.RequestIds.MayBeOwn,

@@ -13,6 +13,9 @@ public interface ISegmentStorage
     /// <summary>Whether <see cref="Open"/> has left verifying some segments to <see cref="VerifyNext"/>.</summary>
     internal bool HasUnverified => false;
 
+    /// <summary>No segment has a higher id yet.</summary>
+    internal long NewestId => long.MaxValue;
+
     /// <summary>A new, empty segment to append to.</summary>
     Segment Create(int capacity);
 

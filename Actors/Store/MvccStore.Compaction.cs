@@ -149,11 +149,12 @@ internal sealed partial class MvccStore
         return work + remaining;
     }
 
-    private static void CountDead(RevisionNode node, QuotaAccount? account = null)
+    private void CountDead(RevisionNode node, QuotaAccount? account)
     {
         var (segment, offset) = node.Place();
         var length = segment.UncheckedFrameAt(offset).Length;
         segment.CountDead(length);
+        _indexDigest -= IndexDigest.Of(node.Revision, length);
         segment.DeadTombstoneBytes += node.IsTombstone ? length : 0;
         account?.Add(-QuotaUse.OfHistory(length, node.IsTombstone));
     }

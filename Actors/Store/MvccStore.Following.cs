@@ -188,6 +188,7 @@ internal sealed partial class MvccStore
             _index.Push(change);
         }
 
+        _indexDigest += IndexDigest.Of(frame.Revision, frame.Length);
         _historyHash = NextHistoryHash(_historyHash, frame.Crc);
         WrittenSum += NextHistoryHash((ulong)frame.Main, frame.Crc);
         if (previousLease != kv.Lease)

@@ -9,6 +9,7 @@ internal sealed partial class MvccStore
     /// <summary>
     /// The store that the manifest describes. Throws <see cref="SegmentCorruptedException"/>. Nothing is deleted from
     /// the storage; see <see cref="ISegmentStorage.DeleteOrphans"/> and <see cref="ISegmentStorage.Retain"/>.
+    /// With <paramref name="purged"/>, corrupt segments are purged where possible, and each is reported.
     /// </summary>
     public static MvccStore Recover(
         ISegmentStorage storage,
@@ -16,18 +17,27 @@ internal sealed partial class MvccStore
         StoreSettings settings,
         StoreManifest manifest,
         long appliedIndex,
-        long appliedTerm)
+        long appliedTerm,
+        Action<SegmentCorruptedException>? purged = null)
     {
         var store = new MvccStore(storage, leases, settings, manifest);
-        var loading = new Loading();
-        for (var position = 0; position < manifest.Segments.Length; position++)
+        var loading = new Loading { MayPurge = purged is not null && manifest.IndexDigest != 0 };
+        try
         {
-            var info = manifest.Segments[position];
-            var isLast = position == manifest.Segments.Length - 1;
-            var isStaged = position >= manifest.Segments.Length - manifest.StagedSegments;
-            var capacity = isLast && !info.IsSealed ? settings.SegmentCapacity : info.Length;
-            store.Load(info, capacity, isStaged, loading);
-            settings.ReportProgress("loaded", position + 1, manifest.Segments.Length);
+            store.LoadAll(manifest, loading);
+        }
+        catch (SegmentCorruptedException)
+        {
+            loading.Copies.ForEach(made => storage.Discard(made.Copy));
+            throw;
+        }
+
+        foreach (var (id, _, corruption) in loading.Copies)
+        {
+            // The original was never opened, and the storage needs only its id.
+            storage.Drop(new MemorySegment(id, Segment.HeaderSize));
+            store.Purged++;
+            purged?.Invoke(corruption);
         }
 
         // A scan touches every page. Release them; readers fault in what they need.
@@ -98,9 +108,49 @@ internal sealed partial class MvccStore
         }
     }
 
+    private void LoadAll(StoreManifest manifest, Loading loading)
+    {
+        for (var position = 0; position < manifest.Segments.Length; position++)
+        {
+            var info = manifest.Segments[position];
+            var isLast = position == manifest.Segments.Length - 1;
+            var isStaged = position >= manifest.Segments.Length - manifest.StagedSegments;
+            var capacity = isLast && !info.IsSealed ? _settings.SegmentCapacity : info.Length;
+            Load(info, capacity, isStaged, loading);
+            _settings.ReportProgress("loaded", position + 1, manifest.Segments.Length);
+        }
+
+        if (loading.Copies is [var first, ..] && _indexDigest != manifest.IndexDigest)
+        {
+            throw first.Corruption;
+        }
+    }
+
     private void Load(SegmentInfo info, int capacity, bool isStaged, Loading loading)
     {
-        var segment = _storage.Open(info, capacity);
+        Segment segment;
+        ReadOnlySpan<byte> summary = [];
+        try
+        {
+            segment = _storage.Open(info, capacity);
+            summary = segment.ReadSummary(ref loading.Buffer);
+        }
+        catch (SegmentCorruptedException corruption) when (loading.MayPurge && !isStaged)
+        {
+            if (CopyIntact(info) is not { } copy)
+            {
+                throw;
+            }
+
+            segment = copy;
+            loading.Copies.Add((info.Id, segment, corruption));
+            if (segment.Records == 0)
+            {
+                _storage.Discard(segment);
+                return;
+            }
+        }
+
         segment.ResetCounts();
         if (isStaged)
         {
@@ -112,7 +162,7 @@ internal sealed partial class MvccStore
         }
 
         var ends = loading.Ends[segment] = new List<int>(info.MinRevision <= _compactRevision ? info.Records : 0);
-        var reader = new SegmentReader(segment, segment.ReadSummary(ref loading.Buffer), isVerified: true);
+        var reader = new SegmentReader(segment, summary, isVerified: true);
         while (reader.TryRead(out var record))
         {
             CheckOrder(segment, record.Main, reader.Offset, isStaged);
@@ -153,7 +203,7 @@ internal sealed partial class MvccStore
         var isCompacted = record.Main <= _compactRevision;
         if (isCompacted && head is { } superseded)
         {
-            loading.CountDead(superseded);
+            _indexDigest -= IndexDigest.Of(superseded.Revision, loading.CountDead(superseded));
         }
 
         if (record.IsTombstone && record.Main < _compactRevision)
@@ -168,6 +218,7 @@ internal sealed partial class MvccStore
             return;
         }
 
+        _indexDigest += IndexDigest.Of(record.Revision, record.Length);
         var place = SegmentTable.PlaceOf(segment, offset);
         var change = new RevisionEntry(record.Revision, record.IsTombstone, record.Generation, place);
         var key = head is null ? record.Key.ToArray() : _index.Key;
@@ -233,16 +284,23 @@ internal sealed partial class MvccStore
     {
         public byte[] Buffer = [];
 
+        public bool MayPurge { get; init; }
+
+        /// <summary>The intact records of each corrupt segment.</summary>
+        public List<(long Id, Segment Copy, SegmentCorruptedException Corruption)> Copies { get; } = [];
+
         /// <summary>Where each record up to the compact revision ends, because the index has no lengths.</summary>
         public Dictionary<Segment, List<int>> Ends { get; } = [];
 
-        public void CountDead(RevisionNode node)
+        /// <summary>Returns the length of the frame.</summary>
+        public int CountDead(RevisionNode node)
         {
             var (segment, offset) = node.Place();
             var ends = Ends[segment];
             var length = ends[offset == Segment.HeaderSize ? 0 : ends.BinarySearch(offset) + 1] - offset;
             segment.CountDead(length);
             segment.DeadTombstoneBytes += node.IsTombstone ? length : 0;
+            return length;
         }
     }
 }

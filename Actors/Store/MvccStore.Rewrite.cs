@@ -28,6 +28,9 @@ internal sealed partial class MvccStore
     /// <summary>Bytes that finished rewrites have copied since the store was opened.</summary>
     public long RewrittenBytes { get; private set; }
 
+    /// <summary>Bytes that they have removed from the store. The next checkpoint frees them.</summary>
+    public long ReclaimedBytes { get; private set; }
+
     /// <summary>
     /// Marks every current segment that has garbage for rewriting. Small adjacent segments are merged.
     /// </summary>
@@ -74,7 +77,7 @@ internal sealed partial class MvccStore
 
     private Rewrite? FindRewrite(long durableUpTo)
     {
-        var found = FindRun(durableUpTo);
+        var found = (durableUpTo == 0 ? FindPurge() : null) ?? FindRun(durableUpTo);
         if (found is null && durableUpTo == 0)
         {
             _defragmenting = null;
@@ -158,6 +161,7 @@ internal sealed partial class MvccStore
 
     private void CopyNext(Rewrite rewrite)
     {
+        SkipGap(rewrite);
         var source = rewrite.Source;
         var mayKeepTombstones = source.DeadTombstoneBytes > 0 && source.MaxRevision >= rewrite.DropsTombstonesBelow;
         if (rewrite.Offset >= source.Length || (source.LiveRecords == 0 && !mayKeepTombstones))
@@ -178,8 +182,11 @@ internal sealed partial class MvccStore
             rewrite.Output!.CountLive(frame.Length);
             source.CountDead(frame.Length);
             node.MoveTo(rewrite.Output, newOffset);
+            return;
         }
-        else if (frame.IsTombstone && frame.Main >= rewrite.DropsTombstonesBelow && head?.At(_compactRevision) is null)
+
+        rewrite.PassedTombstoneBytes += frame.IsTombstone ? frame.Length : 0;
+        if (frame.IsTombstone && frame.Main >= rewrite.DropsTombstonesBelow && head?.At(_compactRevision) is null)
         {
             // No later change of the key supersedes the older puts in its place.
             Copy(rewrite, offset, frame);
@@ -206,10 +213,15 @@ internal sealed partial class MvccStore
         for (var index = 0; index < rewrite.Count; index++)
         {
             var source = _segments[rewrite.First + index];
+
+            // A compaction may have counted a corrupt record with a wrong length.
+            var isPurged = _purges.Remove(source);
             Invariant.Check(
-                source.LiveRecords == 0 && source.LiveBytes == 0,
+                source.LiveRecords == 0 && (source.LiveBytes == 0 || isPurged),
                 $"segment {source.Id} still has {source.LiveRecords} live records after its rewrite");
             _storage.Drop(source);
+            ReclaimedBytes += source.Length;
+            Purged += isPurged ? 1 : 0;
         }
 
         var segments = _segments.RemoveRange(rewrite.First, rewrite.Count);
@@ -217,6 +229,7 @@ internal sealed partial class MvccStore
         {
             output.Seal();
             RewrittenBytes += output.Length;
+            ReclaimedBytes -= output.Length;
             segments = segments.Insert(rewrite.First, output);
         }
 
@@ -250,6 +263,9 @@ internal sealed partial class MvccStore
 
         public int Offset { get; set; } = Segment.HeaderSize;
 
+        /// <summary>Bytes of the source's compacted tombstones before the offset.</summary>
+        public long PassedTombstoneBytes { get; set; }
+
         public ReadAhead Ahead { get; } = new();
 
         public Segment? Output { get; set; }
@@ -260,11 +276,14 @@ internal sealed partial class MvccStore
 
         public bool IsFinished => SourcesDone == Count;
 
+        public bool Includes(int position) => position >= First && position < First + Count;
+
         public void MoveTo(Segment? next)
         {
             SourcesDone++;
             Source = next ?? Source;
             Offset = Segment.HeaderSize;
+            PassedTombstoneBytes = 0;
         }
     }
 }

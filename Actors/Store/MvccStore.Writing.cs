@@ -121,7 +121,7 @@ internal sealed partial class MvccStore
         var main = _revision + 1;
         if (_sub == 0)
         {
-            _before = (_historyHash, WrittenSum, segment.MaxRevision, _segments.Length);
+            _before = (_historyHash, WrittenSum, _indexDigest, segment.MaxRevision, _segments.Length);
         }
 
         var crc = RecordFrame.Complete(frame, main, _sub, tombstone);
@@ -130,6 +130,7 @@ internal sealed partial class MvccStore
         var offset = segment.Commit(frame.Length, main);
         segment.CountLive(frame.Length);
         var revision = new Revision(main, _sub++);
+        _indexDigest += IndexDigest.Of(revision, frame.Length);
         var change = new RevisionEntry(revision, tombstone, generation, SegmentTable.PlaceOf(segment, offset));
         ScheduleCut(main, key, tombstone);
         if (_index.Head is null)
@@ -179,7 +180,7 @@ internal sealed partial class MvccStore
         }
 
         TakeSegments(_segments[.._before.Segments]);
-        (_historyHash, WrittenSum, _, _) = _before;
+        (_historyHash, WrittenSum, _indexDigest, _, _) = _before;
     }
 
     private Bytes RemoveLastChange()

@@ -32,7 +32,7 @@ internal sealed partial class MvccStore
     private int _sub;
 
     // The state before the current request, for undoing it.
-    private (ulong HistoryHash, ulong WrittenSum, long MaxRevision, int Segments) _before;
+    private (ulong HistoryHash, ulong WrittenSum, ulong IndexDigest, long MaxRevision, int Segments) _before;
     private StoreView _view;
 
     /// <summary>An empty store.</summary>
@@ -163,6 +163,7 @@ internal sealed partial class MvccStore
             _revision, _compactRevision, _historyHash, [.. _segments.Concat(_staged).Select(segment => SegmentInfos.Of(segment, 0))])
         {
             StagedSegments = _staged.Count,
+            IndexDigest = _indexDigest,
         };
     }
 

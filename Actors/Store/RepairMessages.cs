@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorEtcd.Dispatch;
 
 namespace ActorEtcd.Store;
@@ -10,7 +11,20 @@ internal sealed record VerifySegment(long Id) : INodeMessage;
 internal sealed record SegmentRepaired(SegmentInfo Segment, long Bytes) : INodeMessage;
 
 /// <summary>No reachable peer has the missing records.</summary>
-internal sealed record SegmentRepairFailed(SegmentInfo Segment, string Reason) : INodeMessage;
+internal sealed record SegmentRepairFailed(SegmentInfo Segment, string Reason) : INodeMessage
+{
+    /// <summary>The corrupt ranges, if a purge is still to be tried.</summary>
+    public ImmutableArray<SegmentGap>? Gaps { get; init; }
+}
+
+/// <summary>
+/// To the apply actor, through the root: rewrite the segment without its gaps. The response is
+/// <see cref="PurgeAccepted"/> or <see cref="SegmentRepairFailed"/>.
+/// </summary>
+internal sealed record PurgeSegment(SegmentInfo Segment, ImmutableArray<SegmentGap> Gaps) : INodeMessage;
+
+/// <summary>No corrupt record of the segment is needed. It stays on disk until a checkpoint follows its rewrite.</summary>
+internal sealed record PurgeAccepted(long Id) : INodeMessage;
 
 /// <summary>To the repair coordinator, through the root: a repaired segment was read back intact.</summary>
 internal sealed record SegmentIntact(long Id) : INodeMessage;

@@ -224,7 +224,10 @@ public abstract class Segment : MemoryManager<byte>
     /// <exception cref="SegmentCorruptedException">The record is corrupt.</exception>
     internal void CheckFrameLength(int offset)
     {
-        if (MayRot && !IsFrameEnd(offset, (long)offset + UncheckedFrameAt(offset).Length))
+        // If the frame is intact, it is the next one that is corrupt, and that may be compacted.
+        if (MayRot
+            && !IsFrameEnd(offset, (long)offset + UncheckedFrameAt(offset).Length)
+            && !RecordFrame.IsIntact(GetSpan()[offset..]))
         {
             throw new SegmentCorruptedException($"{Id:x16}", offset, "record length mismatch") { SegmentId = Id };
         }

@@ -28,6 +28,28 @@ internal sealed class SegmentRepair
     /// <summary>The corrupt ranges, in order. Empty if at most the header is corrupt.</summary>
     public ImmutableArray<SegmentGap> Gaps { get; }
 
+    /// <summary>False if all records are intact and yet not the manifest's, so that none can be trusted.</summary>
+    public bool IsExplainedByGaps => !Gaps.IsEmpty || Crc32C.Compute(_bytes) == _info.Crc;
+
+    /// <summary>False if a record after the revision is certainly lost. Such a record is not compacted.</summary>
+    public bool MayLackOnlyUpTo(long revision) => IsExplainedByGaps && Gaps.All(gap => gap.After.Main <= revision);
+
+    /// <summary>The frames outside the gaps, in order.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> IntactFrames()
+    {
+        for (int offset = Segment.HeaderSize, gap = 0; offset < _bytes.Length;)
+        {
+            var isGap = gap < Gaps.Length && Gaps[gap].Start == offset;
+            var length = isGap ? Gaps[gap++].Length : RecordFrame.At(_bytes.AsSpan(offset)).Length;
+            if (!isGap)
+            {
+                yield return _bytes.AsMemory(offset, length);
+            }
+
+            offset += length;
+        }
+    }
+
     /// <summary>The rebuilt segment; null if the records, one list per gap, do not reproduce its checksum.</summary>
     public byte[]? Fill(IReadOnlyList<IReadOnlyList<ReadOnlyMemory<byte>>> records)
     {

@@ -46,14 +46,14 @@ internal sealed class SegmentRepairActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        if (_members.Count == 0 || _storage.ReadDamaged(_info) is not { } bytes)
+        if (_storage.ReadDamaged(_info) is not { } bytes)
         {
-            End(new SegmentRepairFailed(_info, "there is no peer to repair from"));
+            End(new SegmentRepairFailed(_info, "its storage does not support repair"));
             return;
         }
 
         _repair = new SegmentRepair(_info, bytes);
-        AskNextMember(_repair, "no peer responded");
+        AskNextMember(_repair, "there is no peer to repair from");
     }
 
     protected override void OnReceive(object message)
@@ -79,7 +79,7 @@ internal sealed class SegmentRepairActor : UntypedActor, IWithTimers
     {
         if (!_members.TryDequeue(out var next))
         {
-            End(new SegmentRepairFailed(_info, reason));
+            End(new SegmentRepairFailed(_info, reason) { Gaps = repair.IsExplainedByGaps ? repair.Gaps : null });
             return;
         }
 

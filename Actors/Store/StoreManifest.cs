@@ -20,6 +20,9 @@ public sealed record StoreManifest(
     /// <summary>How many of the last <see cref="Segments"/> hold a standby's unfinished copy, which is not part of the store.</summary>
     internal int StagedSegments { get; init; }
 
+    /// <summary>The <see cref="Store.IndexDigest"/> of the store; 0 if it is unknown.</summary>
+    internal ulong IndexDigest { get; init; }
+
     /// <summary>Everything that the manifest needs on the disk.</summary>
     public IEnumerable<SegmentInfo> AllSegments => Segments.Concat(StateSegments);
 

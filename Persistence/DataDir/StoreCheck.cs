@@ -44,6 +44,17 @@ internal static class StoreCheck
         return null;
     }
 
+    /// <summary>Whether all corrupt records are provably compacted, so that the store opens without them.</summary>
+    public static bool CanPurge(DataDirectory data, StoreManifest manifest)
+    {
+        var stored = manifest.Segments[..^manifest.StagedSegments];
+        SegmentRepair Read(SegmentInfo info) =>
+            new(info, FileBytes.ReadWhatIsThere(PathOf(data, info), info.Length, out _));
+        return manifest.IndexDigest != 0
+            && FindCorrupt(data, manifest with { Segments = manifest.Segments[stored.Length..] }) is null
+            && IndexDigest.IsReproduced(manifest, stored.Select(Read));
+    }
+
     /// <summary>
     /// Finds a record that replaying the log cannot recreate. Opening the store discards whatever the checkpoint does not name, on the
     /// assumption that it is left over from an interrupted checkpoint.

@@ -306,6 +306,8 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
     }
 
+    public long NewestId => Interlocked.Read(ref _lastId);
+
     public SegmentInfo? VerifyNext(long after)
     {
         if (!HasUnverified)

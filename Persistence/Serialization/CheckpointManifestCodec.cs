@@ -36,6 +36,7 @@ internal static class CheckpointManifestCodec
                 Segments = { manifest.Store.Segments.Select(ToProto) },
                 StateSegments = { manifest.Store.StateSegments.Select(ToProto) },
                 StagedSegments = manifest.Store.StagedSegments,
+                IndexDigest = manifest.Store.IndexDigest,
             },
             State = UnsafeByteOperations.UnsafeWrap(manifest.State.Memory),
         };
@@ -75,6 +76,7 @@ internal static class CheckpointManifestCodec
         {
             StateSegments = [.. store.StateSegments.Select(FromProto)],
             StagedSegments = (int)UpTo(store.Segments.Count, store.StagedSegments, "number of staged segments"),
+            IndexDigest = store.IndexDigest,
         };
 
     private static Protos.SegmentInfo ToProto(SegmentInfo segment) => new()

@@ -99,6 +99,6 @@ internal static class Refusals
     public static string MoveDataAway(StartupSettings settings) =>
         $"move the data directory{(settings.WalDirectory is null ? "" : " and the --wal-dir")} away";
 
-    private static string Salvage(StartupSettings settings) =>
+    public static string Salvage(StartupSettings settings) =>
         $"`etcdutl snapshot restore {settings.DataDirectory}{(settings.WalDirectory is { } wal ? $" --source-wal-dir {wal}" : "")} --data-dir NEW_DIR`";
 }

@@ -73,6 +73,7 @@ internal static class NodeSettingsBuilder
             AutoCompaction = member.AutoCompaction,
             AuthTokens = member.AuthTokens,
             OnFatal = onFatal,
+            SalvageCommand = Refusals.Salvage(member.Startup),
             HashCheck = member.HashCheck with { AnswerWithin = requests.RequestTimeout },
             ServerVersion = ClusterVersions.MajorMinor(Version.Parse(member.Startup.Version)),
             RequestBytesMax = member.RequestBytesMax,

@@ -74,6 +74,39 @@ public sealed class ScrubActorSpec : LongTimeoutTestKit
         ExpectNoMsg(TimeSpan.FromMilliseconds(30));
     }
 
+    [Fact]
+    public void Old_segments_are_verified_again_although_new_ones_come_faster_than_the_scrubber_reads()
+    {
+        _storage.GrowsBy = 2;
+        Await(() => _storage.Asked.Count >= 5);
+
+        Assert.Equal([0, 1, 2, 0, 1], _storage.Asked.Take(5));
+    }
+
+    [Fact]
+    public void Segment_that_is_verified_on_request_leaves_the_pass_where_it_was()
+    {
+        Await(() => _storage.Asked.Count == 1);
+        Sys.ActorSelection(_parent.Path / "*").Tell(new VerifySegment(3));
+        Settle();
+        Await(() => _storage.Asked.Count >= 4);
+
+        Assert.Equal([0, 2, 1, 2], _storage.Asked.Take(4));
+    }
+
+    [Fact]
+    public void Pass_goes_on_behind_a_segment_that_is_being_purged()
+    {
+        var info = SegmentInfos.Of(new MemorySegment(2, ScriptedStorage.SegmentBytes), crc: 0);
+        _storage.Fail(2, new SegmentCorruptedException("2", 17, "checksum") { Info = info });
+        Await(() => _storage.Asked.Count >= 2);
+        Assert.True(ExpectMsg<StateCorrupted>().IsScrubbed);
+        Sys.ActorSelection(_parent.Path / "*").Tell(new PurgeAccepted(2));
+        Await(() => _storage.Asked.Count >= 3);
+
+        Assert.Equal([0, 1, 2], _storage.Asked.Take(3));
+    }
+
     // Virtual time: each step must find the timer of the last one started.
     private void Await(Func<bool> condition)
     {
@@ -107,17 +140,23 @@ public sealed class ScrubActorSpec : LongTimeoutTestKit
         protected override void OnReceive(object message) => _observer.Tell(message);
     }
 
-    /// <summary>Three segments, of which one may fail.</summary>
+    /// <summary>Three sealed segments at first, of which one may fail.</summary>
     private sealed class ScriptedStorage : ISegmentStorage
     {
         public const int SegmentBytes = 1000;
-        private const long Last = 3;
 
         private readonly object _gate = new();
         private readonly List<long> _asked = [];
         private (long Id, Exception? Failure) _failing;
 
+        private long _last = 3;
+
         public bool HasUnverified { get; set; }
+
+        /// <summary>How many segments are written while one is verified.</summary>
+        public int GrowsBy { get; set; }
+
+        public long NewestId => GrowsBy > 0 ? _last : _last + 1;
 
         public IReadOnlyList<long> Asked
         {
@@ -148,7 +187,8 @@ public sealed class ScrubActorSpec : LongTimeoutTestKit
                     throw failure;
                 }
 
-                return after == Last ? null : SegmentInfoOf(after + 1);
+                _last += GrowsBy;
+                return after == _last ? null : SegmentInfoOf(after + 1);
             }
         }
 

@@ -9,6 +9,8 @@ internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetric
 {
     bool ISegmentStorage.HasUnverified => inner.HasUnverified;
 
+    long ISegmentStorage.NewestId => inner.NewestId;
+
     public StoreManifest Flush(StoreManifest manifest)
     {
         var start = Stopwatch.GetTimestamp();

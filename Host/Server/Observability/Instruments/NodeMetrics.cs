@@ -36,7 +36,7 @@ internal static class NodeMetrics
         registry.CounterOf("actor_etcd_hash_comparisons_total", "Hashes of other members compared with this member's.", () => compared.Comparisons);
         registry.CounterOf("actor_etcd_hash_differences_total", "Hash comparisons that found divergence.", () => compared.Differences);
         registry.CounterOf("actor_etcd_scrubbed_bytes_total", "Bytes of sealed segments verified by scrubbing.", () => compared.VerifiedBytes);
-        registry.CounterOf("actor_etcd_repaired_segments_total", "Corrupt segments repaired with records from peers.", () => compared.Mended);
+        registry.CounterOf("actor_etcd_repaired_segments_total", "Corrupt segments repaired from peers, or purged.", () => compared.Mended);
         registry.CounterOf("actor_etcd_mended_segments_total", "The former name of actor_etcd_repaired_segments_total.", () => compared.Mended);
         double InRecovery() => node.Settings.Raft.LostLogGroup is null ? 0 : 1;
         registry.GaugeOf("actor_etcd_started_in_log_recovery", "Whether this member started in log recovery: 1 or 0.", InRecovery);

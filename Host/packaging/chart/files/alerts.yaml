@@ -182,7 +182,7 @@ groups:
         expr: increase(actor_etcd_repaired_segments_total{job=~".*etcd.*"}[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} repaired corrupt data from its peers."
+          summary: "{{ $labels.instance }} repaired corrupt data."
           description: No data was lost. Check the disk.
       - alert: ActorEtcdMemberLostData
         expr: actor_etcd_started_in_log_recovery{job=~".*etcd.*"} == 1 and time() - process_start_time_seconds{job=~".*etcd.*"} < 3600
