@@ -8,8 +8,8 @@ namespace ActorEtcd.Alarms;
 
 /// <summary>
 /// Continuously reads sealed segments back from disk at a bounded rate, to find corruption before a request does. It reports a corrupt
-/// segment to the root, which has it repaired or purged, or stops the node so that the next start recovers. A corrupt state segment is
-/// replaced by a new checkpoint. A temporarily unreadable segment is skipped until the next pass.
+/// segment to the root, which has it repaired or purged, or stops the node so that the next start recovers.
+/// A corrupt state segment is replaced by a new checkpoint. A temporarily unreadable segment is skipped until the next pass.
 /// <code>
 /// Due             verifies the next segment
 /// VerifySegment   verifies that segment now, or after the repair in progress; also arrives from the event stream

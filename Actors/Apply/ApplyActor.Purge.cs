@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace ActorEtcd.Apply;
 
-/// <content>Corrupt segments that no peer can repair, and the checkpoints that end or prove their harmlessness.</content>
+/// <content>Corrupt segments that no peer can repair, and the checkpoints that a purge needs.</content>
 internal sealed partial class ApplyActor
 {
     private static readonly TimeSpan CompactionCheckpointInterval = TimeSpan.FromMinutes(1);

@@ -37,6 +37,6 @@ internal sealed record CheckpointFailed(long Index, string Reason) : INodeMessag
 /// <param name="Segment">The corrupt segment, if any, which peers may be able to repair.</param>
 internal sealed record StateCorrupted(string Reason, SegmentInfo? Segment = null)
 {
-    /// <summary>Whether the scrubber found it, and not the opening of a store. The apply actor may then purge it.</summary>
+    /// <summary>Whether the scrubber found it in a running store, which may then purge it.</summary>
     public bool IsScrubbed { get; init; }
 }

@@ -41,7 +41,8 @@ internal sealed class RepairActor : UntypedActor
     public static void ReportPurge(ILoggingAdapter log, EtcdSettings settings, string reason)
     {
         settings.HashCheckCounters.CountRepaired();
-        log.Warning("dropping corrupt data that is already compacted; no key is affected, but check the disk: {0}", reason);
+        log.Warning(
+            "dropping corrupt data that is already compacted; no key is affected, but check the disk: {0}", reason);
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Escalate);
@@ -96,10 +97,10 @@ internal sealed class RepairActor : UntypedActor
     private void Repair(SegmentInfo segment, StateCorrupted report)
     {
         _repair[segment.Id] = (report, Sender);
-        var others = _settings.Peers.Members.Where(member => member != _settings.Raft.Id).Order().Select(_peers.SegmentsOf).ToArray();
-        _log.Warning(
-            others.Length > 0 ? "found corrupt data, recovering it from the other members: {0}" : "found corrupt data: {0}",
-            report.Reason);
+        var others = _settings.Peers.Members.Where(member => member != _settings.Raft.Id).Order()
+            .Select(_peers.SegmentsOf).ToArray();
+        var line = others is [] ? "found corrupt data" : "found corrupt data, recovering it from the other members";
+        _log.Warning("{0}: {1}", line, report.Reason);
         Context.ActorOf(SegmentRepairActor.Props(_settings.Segments, segment, others, _settings.SegmentTransfer));
     }
 }

@@ -67,6 +67,11 @@ public interface ISegmentStorage
     /// <summary>Marks a segment as unused by the store. A durable manifest may still refer to it.</summary>
     void Drop(Segment segment);
 
+    /// <summary>The same for a corrupt segment that could not be opened.</summary>
+    internal void DropUnopened(long id)
+    {
+    }
+
     /// <summary>Immediately deletes a segment that no manifest has referred to.</summary>
     void Discard(Segment segment);
 

@@ -166,7 +166,8 @@ internal sealed partial class MvccStore
         /// </summary>
         public long HidesPutsUpToId { get; init; }
 
-        public bool MayHidePutsIn(Segment? segment) => segment is { HasDeadPuts: true } && segment.Id <= HidesPutsUpToId;
+        public bool MayHidePutsIn(Segment? segment) =>
+            segment is { HasDeadPuts: true } && segment.Id <= HidesPutsUpToId;
 
         public int SkipGap(int offset) => offset + _lengths.GetValueOrDefault(offset);
     }

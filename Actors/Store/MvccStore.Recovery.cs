@@ -34,8 +34,7 @@ internal sealed partial class MvccStore
 
         foreach (var (id, _, corruption) in loading.Copies)
         {
-            // The original was never opened, and the storage needs only its id.
-            storage.Drop(new MemorySegment(id, Segment.HeaderSize));
+            storage.DropUnopened(id);
             store.Purged++;
             purged?.Invoke(corruption);
         }

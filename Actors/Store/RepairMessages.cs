@@ -23,7 +23,7 @@ internal sealed record SegmentRepairFailed(SegmentInfo Segment, string Reason) :
 /// </summary>
 internal sealed record PurgeSegment(SegmentInfo Segment, ImmutableArray<SegmentGap> Gaps) : INodeMessage;
 
-/// <summary>No corrupt record of the segment is needed. It stays on disk until a checkpoint follows its rewrite.</summary>
+/// <summary>No corrupt record of the segment is needed. It is deleted after its rewrite and a checkpoint.</summary>
 internal sealed record PurgeAccepted(long Id) : INodeMessage;
 
 /// <summary>To the repair coordinator, through the root: a repaired segment was read back intact.</summary>

@@ -253,6 +253,8 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         }
     }
 
+    public void DropUnopened(long id) => _dropped[id] = true;
+
     public void Discard(Segment segment)
     {
         if (_segments.ContainsKey(segment.Id))

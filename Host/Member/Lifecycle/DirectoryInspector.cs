@@ -87,7 +87,8 @@ internal static class DirectoryInspector
             var store = checkpoint?.Store ?? StoreManifest.Empty;
             var isAlone = members.Known.Members.Keys.Concat(checkpoint?.Configuration.Members ?? []).All(id => id.Value == metadata.MemberId) && !data.HasLostLog;
             return isAlone && StoreCheck.FindNewerThan(store.Revision + entries, data, store) is { } newer ? Corrupt(newer)
-                : StoreCheck.FindCorrupt(data, store, skipsSummarized) is { } segment && !StoreCheck.CanPurge(data, store)
+                : StoreCheck.FindCorrupt(data, store, skipsSummarized) is { } segment
+                    && !StoreCheck.CanPurge(data, store)
                     ? intact with { Condition = DirectoryCondition.Repairable, Fault = segment }
                 : intact;
         }

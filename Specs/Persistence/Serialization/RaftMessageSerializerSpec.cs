@@ -51,7 +51,8 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
         new PeerMessage.HeartbeatReply(From, To, 3, 4, 5, 6, new FollowerReport(CanLead: true, 2, TimeSpan.FromMilliseconds(300), 7, 8)),
         new PeerMessage.HeartbeatReply(From, To, 3, 4, 5, 6, new FollowerReport(CanLead: false, 0, TimeSpan.Zero, 0)),
         new PeerMessage.HeartbeatReply(From, To, 3, 4, 5, 6, new(true, 2, default, 0) { UnreachedSet = 5 }),
-        new PeerMessage.InstallSnapshot(From, To, 13, Checkpoint with { Store = Checkpoint.Store with { IndexDigest = 9 } }),
+        new PeerMessage.InstallSnapshot(
+            From, To, 13, Checkpoint with { Store = Checkpoint.Store with { IndexDigest = 9 } }),
         new PeerMessage.TimeoutNow(From, To, 3, IsChoice: true),
         new PeerMessage.RecoveryStatusReply(From, To, 4, 5, 6, RecoveryStatus.Leading) { Configuration = RaftConfiguration.OfVoters(From, To), AppliedIndex = 3 },
     ];

@@ -36,6 +36,7 @@ internal sealed class SnapshotSpaceGuard : IAsyncDisposable
             _call.Account?.Abort?.Invoke();
         }
 
-        _mustEnd |= _node.Settings.Apply.Space.IsFull && _segments.Any(id => !_node.Settings.Segments.TryGet(id, out _));
+        _mustEnd |= _node.Settings.Apply.Space.IsFull
+            && _segments.Any(id => !_node.Settings.Segments.TryGet(id, out _));
     }
 }

@@ -40,6 +40,8 @@ internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetric
 
     public void Drop(Segment segment) => inner.Drop(segment);
 
+    void ISegmentStorage.DropUnopened(long id) => inner.DropUnopened(id);
+
     public void Discard(Segment segment) => inner.Discard(segment);
 
     public void Retain(StoreManifest manifest) => inner.Retain(manifest);

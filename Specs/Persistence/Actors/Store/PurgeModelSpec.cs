@@ -75,7 +75,7 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
         private StoreManifest _durable = StoreManifest.Empty;
         private bool _wasCompacting;
 
-        /// <summary>A compaction may have read a wrong length. The digest then proves nothing until a restart.</summary>
+        /// <summary>A compaction may have read a wrong length, which spoils the counts and the digest.</summary>
         private bool _mayMiscount;
 
         public History(Random random, DataDirectory data, PinnedDirectories files, SortedDictionary<string, int> seen)
@@ -98,6 +98,8 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
             Scrub();
             Retrying(Drain);
             Checkpoint();
+            var named = _durable.Segments.Select(info => PathOf(info.Id));
+            Assert.Equal(named.Order(StringComparer.Ordinal), DataFiles.Segments(_data).Order(StringComparer.Ordinal));
             Restart();
         }
 
@@ -209,7 +211,8 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
 
             // A rewrite may have copied the needed record while it was intact, or be unable to drop a tombstone.
             var isRewriting = _store.IsRewriting;
-            var mustPurge = !_store.IsCompacting && loss < (isRewriting ? Loss.Tombstone : Loss.Needed) && !_mayMiscount;
+            var isProvable = loss < (isRewriting ? Loss.Tombstone : Loss.Needed);
+            var mustPurge = isProvable && !_store.IsCompacting && !_mayMiscount;
             var isPurged = _store.TryPurge(info.Id, repair.Gaps);
             Count(isRewriting ? "rewriting" : "running", isPurged, loss);
             Assert.True(isPurged || !mustPurge, $"segment {info.Id} was refused for a compacted {loss}");
@@ -239,8 +242,8 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
             var loss = LossIn(named, _durable.CompactRevision);
             var canPurge = StoreCheck.CanPurge(_data, _durable);
             _storage = NewStorage();
-            var refusal = (SegmentCorruptedException?)Record.Exception(
-                () => _store = MvccStore.Recover(_storage, new AllLeases(), _settings, _durable, 1, 1, static _ => { }));
+            var refusal = (SegmentCorruptedException?)Record.Exception(() =>
+                _store = MvccStore.Recover(_storage, new AllLeases(), _settings, _durable, 1, 1, static _ => { }));
             if (named.Count > 0)
             {
                 Count("start", refusal is null, loss);
@@ -268,7 +271,7 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
 
             Assert.Equal(
                 twin.Records().Select(static record => (record.Revision, Text(record.Record))),
-                view.WithRecordsOnly(default).Records().Select(static record => (record.Revision, Text(record.Record))));
+                view.WithRecordsOnly(default).Records().Select(static kept => (kept.Revision, Text(kept.Record))));
         }
 
         private Loss LossIn(IEnumerable<Flip> flips, long compactRevision) => flips.Select(flip =>
