@@ -17,6 +17,11 @@ internal static class AlarmGuard
             return EtcdError.None;
         }
 
+        if (command is DeclareUsersRequest)
+        {
+            return EtcdError.None;
+        }
+
         if (command is StandbyRequest and not (StandbyRequest.Append or StandbyRequest.Stage or StandbyRequest.Commit or StandbyRequest.Compact))
         {
             return EtcdError.None;

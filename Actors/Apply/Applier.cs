@@ -99,7 +99,8 @@ internal sealed class Applier : ILeaseSet
     /// A digest of the replicated state outside the store: users, roles, leases, v2 keys, quotas and standby state. It is equal on all members
     /// at the same index, whether reached by applying entries or from a checkpoint, and never 0.
     /// </summary>
-    public ulong StateDigest => (StateHash.Mix(StateHash.Mix(_v2.State.Sum.Digest, _leases.Digest), _auth.State.Digest) + _standby.Digest + _store.Quotas.Digest) | 1;
+    public ulong StateDigest => (StateHash.Mix(StateHash.Mix(_v2.State.Sum.Digest, _leases.Digest), _auth.State.Digest)
+        + _standby.Digest + _store.Quotas.Digest + _auth.State.DeclarationsDigest) | 1;
 
     public bool Exists(LeaseId lease) => _leases.Exists(lease);
 
@@ -115,6 +116,9 @@ internal sealed class Applier : ILeaseSet
 
     /// <summary>For offline tools: turns the state of a standby into that of an ordinary cluster at its last consistent revision.</summary>
     public void LeaveStandby() => _standby.Leave();
+
+    /// <summary>For offline tools: adopts a snapshot's <see cref="AuthState.Declarations"/>.</summary>
+    public void RestoreDeclarations(Bytes record) => _auth.Replace(_auth.State.WithDeclarations(record));
 
     /// <summary>Prefetches index nodes for the puts among the next <see cref="KeyLookahead.KeysMax"/> entries. Changes no state.</summary>
     public void LookAhead(ReadOnlySpan<LogEntry> entries)
@@ -155,7 +159,7 @@ internal sealed class Applier : ILeaseSet
         var isOwn = _isOwnRequest(decoded.RequestId);
         _store.OmitsDeletedValues = !isOwn;
         var (result, error) = Execute(decoded.Command, decoded.Requester, entry, out var reason);
-        LastOp = decoded.Command is StandbyRequest or QuotaRequest ? null
+        LastOp = decoded.Command is StandbyRequest or QuotaRequest or DeclareUsersRequest ? null
             : (AppliedOps.Of(decoded.Command), error is EtcdError.None or EtcdError.Compacted && result is not V2Result { Error: not null });
         if (result is not null)
         {
@@ -270,6 +274,7 @@ internal sealed class Applier : ILeaseSet
                 V2Request v2 => (ApplyV2(v2), EtcdError.None),
                 StandbyRequest standby => (ApplyStandby(standby, entry.Term), EtcdError.None),
                 QuotaRequest quota => (_store.ChangeQuota(quota), EtcdError.None),
+                DeclareUsersRequest declare => (Declare(declare), EtcdError.None),
                 _ => throw new InvalidOperationException($"cannot apply a command of type {command.GetType()}"),
             };
         }
@@ -420,6 +425,12 @@ internal sealed class Applier : ILeaseSet
         // The standby has attached the keys itself.
         _attachedChanges = _store.Changes.Count;
         return result;
+    }
+
+    private AppliedResult Declare(DeclareUsersRequest request)
+    {
+        _auth.Replace(AuthTransitions.Declare(_auth.State, request));
+        return new AppliedResult(_store.Revision);
     }
 
     private V2Result ApplyV2(V2Request request)

@@ -39,7 +39,7 @@ internal sealed class AuthGuard
         PutRequest put => CheckPut(put),
         DeleteRangeRequest delete => CheckDelete(delete),
         TxnRequest txn => CheckTxn(txn),
-        QuotaRequest => _auth.CheckAdmin(_requester),
+        QuotaRequest or DeclareUsersRequest => _auth.CheckAdmin(_requester),
 
         // A revoke with a fence term is the leader expiring a lease.
         LeaseRevokeRequest { FenceTerm: 0 } revoke => CheckLease(revoke.Id),

@@ -45,7 +45,7 @@ internal sealed class AuthStore(AuthState state, IAuthTokens tokens)
         }
     }
 
-    /// <summary>Takes over the users and roles of a standby's source. Tokens end as they would have there.</summary>
+    /// <summary>Changes users and roles at once. Tokens end as they would have through single changes.</summary>
     public void Replace(AuthState next)
     {
         if (State.IsEnabled && !next.IsEnabled)

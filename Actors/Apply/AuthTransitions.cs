@@ -25,6 +25,18 @@ internal static class AuthTransitions
         _ => state,
     };
 
+    public static AuthState Declare(AuthState state, DeclareUsersRequest request)
+    {
+        Refuse(state.Revision != request.AuthRevision, EtcdError.AuthOldRevision);
+        Refuse(state.DeclarationsDigest != request.DeclarationsDigest, EtcdError.AuthOldRevision);
+        state = request.DeletedUsers.Aggregate(state, static (next, name) => next.WithoutUser(name));
+        state = request.DeletedRoles.Aggregate(state, static (next, name) => next.WithoutRole(name));
+        state = request.Roles.Aggregate(state, static (next, role) => next.WithRole(role));
+        state = request.Users.Aggregate(state, static (next, user) => next.WithUser(user));
+        Refuse(state.IsEnabled && state.FindUser(AuthUser.Root) is not { IsRoot: true }, EtcdError.InvalidAuthMgmt);
+        return state.WithDeclarations(request.Declarations);
+    }
+
     private static AuthState Enable(AuthState state)
     {
         if (state.IsEnabled)

@@ -93,6 +93,7 @@ internal static class ReplicatedStateCodec
         var users = new Dictionary<string, string>(StringComparer.Ordinal);
         var alarms = ImmutableSortedSet.CreateBuilder<AlarmMember>();
         var auth = AuthState.Initial;
+        var declarations = Bytes.Empty;
         var versions = ClusterVersions.Unknown;
         V2StateReader? v2 = null;
         StandbyState? standby = null;
@@ -118,6 +119,7 @@ internal static class ReplicatedStateCodec
                     case 9: (v2 ??= new V2StateReader()).Read(Inflated(reader.Bytes())); break;
                     case 10: standby = StandbyCodec.DecodeState(reader.Bytes()); break;
                     case 11: origin = ClusterOriginCodec.Decode(reader.Bytes()); break;
+                    case 12: declarations = reader.Bytes().ToArray(); break;
                     default: reader.Skip(); break;
                 }
             }
@@ -131,7 +133,7 @@ internal static class ReplicatedStateCodec
         var table = MemberTable.Of(clusterId, members) with { Removed = removed.ToImmutable(), Origin = origin };
         return new ReplicatedState(table, leases.DrainToImmutable(), alarms.ToImmutable())
         {
-            Auth = auth,
+            Auth = auth.WithDeclarations(declarations),
             Versions = versions,
             V2 = v2?.Complete() ?? V2State.Initial,
             Standby = standby,
@@ -183,6 +185,7 @@ internal static class ReplicatedStateCodec
         buffer.Bytes(5, auth);
         buffer.Bytes(6, ClusterVersionsCodec.Encode(state.Versions));
         buffer.Bytes(10, state.Standby is { } standby ? StandbyCodec.EncodeState(standby) : []);
+        buffer.Bytes(12, state.Auth.Declarations.Span);
         buffer.Bytes(1, QuotaCodec.Encode(state.Quotas));
         foreach (var id in state.Members.Removed)
         {

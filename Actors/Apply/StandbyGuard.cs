@@ -21,6 +21,7 @@ internal static class StandbyGuard
         StandbyRequest or RangeRequest or AlarmRequest or MemberAttributesRequest or DowngradeRequest => false,
         AuthRequest.Status or AuthRequest.Authenticate or AuthRequest.UserGet or AuthRequest.UserList or AuthRequest.RoleGet or AuthRequest.RoleList => false,
         V2Request v2 => v2.Method != V2Request.QuorumGet,
+        DeclareUsersRequest declare => declare.ChangesAccess,
         _ => true,
     };
 

@@ -18,7 +18,8 @@ public sealed class AuthState
         ImmutableSortedDictionary.Create<string, AuthUser>(NameOrder.Instance),
         ImmutableSortedDictionary.Create<string, AuthRole>(NameOrder.Instance),
         sum: default,
-        ImmutableDictionary<string, ulong>.Empty);
+        ImmutableDictionary<string, ulong>.Empty,
+        declarations: default);
 
     /// <summary>By user; null for one with the root role. Computed lazily. Concurrent computations give the same result.</summary>
     private readonly ConcurrentDictionary<string, RangePermissions?> _permissions = new();
@@ -32,13 +33,17 @@ public sealed class AuthState
     /// </summary>
     private readonly ImmutableDictionary<string, ulong> _passwordRevisions;
 
+    /// <summary>The digest is kept, because the state's is asked for often.</summary>
+    private readonly (Bytes Record, ulong Digest) _declarations;
+
     private AuthState(
         bool isEnabled,
         ulong revision,
         ImmutableSortedDictionary<string, AuthUser> users,
         ImmutableSortedDictionary<string, AuthRole> roles,
         AuthSum sum,
-        ImmutableDictionary<string, ulong> passwordRevisions)
+        ImmutableDictionary<string, ulong> passwordRevisions,
+        (Bytes, ulong) declarations)
     {
         IsEnabled = isEnabled;
         Revision = revision;
@@ -46,6 +51,7 @@ public sealed class AuthState
         Roles = roles;
         _sum = sum;
         _passwordRevisions = passwordRevisions;
+        _declarations = declarations;
     }
 
     public bool IsEnabled { get; }
@@ -62,13 +68,31 @@ public sealed class AuthState
     /// <summary>The digest for divergence checks. It includes the revision only while auth is enabled.</summary>
     public ulong Digest => StateHash.Mix(_sum.Digest, IsEnabled ? Revision : 0);
 
-    internal long MemoryBytes => _sum.Bytes;
+    internal long MemoryBytes => _sum.Bytes + Declarations.Length;
+
+    /// <summary>
+    /// The record of what auth files have declared, or nothing. Only the members that apply such a file interpret it.
+    /// It is no part of <see cref="Revision"/>, <see cref="Digest"/> or <see cref="AuthStateCodec"/>.
+    /// </summary>
+    internal Bytes Declarations => _declarations.Record;
+
+    /// <summary>0 without a record.</summary>
+    internal ulong DeclarationsDigest => _declarations.Digest;
 
     public AuthUser? FindUser(string name) => Users.GetValueOrDefault(name);
 
     public AuthRole? FindRole(string name) => Roles.GetValueOrDefault(name);
 
-    public AuthState WithEnabled(bool isEnabled, ulong revision) => new(isEnabled, revision, Users, Roles, _sum, _passwordRevisions);
+    public AuthState WithEnabled(bool isEnabled, ulong revision)
+        => new(isEnabled, revision, Users, Roles, _sum, _passwordRevisions, _declarations);
+
+    internal AuthState WithDeclarations(Bytes record)
+    {
+        var digest = record.IsEmpty ? 0 : StateHash.Mix(1, record.Span);
+        return record == Declarations
+            ? this
+            : new(IsEnabled, Revision, Users, Roles, _sum, _passwordRevisions, (record, digest));
+    }
 
     public AuthState WithUser(AuthUser user) => new(
         IsEnabled,
@@ -76,13 +100,26 @@ public sealed class AuthState
         Users.SetItem(user.Name, user),
         Roles,
         _sum - AuthSum.Of(FindUser(user.Name)) + AuthSum.Of(user),
-        FindUser(user.Name) is { } known && known.PasswordHash == user.PasswordHash ? _passwordRevisions : _passwordRevisions.SetItem(user.Name, Revision + 1));
+        FindUser(user.Name) is { } known && known.PasswordHash == user.PasswordHash ? _passwordRevisions : _passwordRevisions.SetItem(user.Name, Revision + 1),
+        _declarations);
 
-    public AuthState WithoutUser(string name) =>
-        new(IsEnabled, Revision + 1, Users.Remove(name), Roles, _sum - AuthSum.Of(FindUser(name)), _passwordRevisions.Remove(name));
+    public AuthState WithoutUser(string name) => new(
+        IsEnabled,
+        Revision + 1,
+        Users.Remove(name),
+        Roles,
+        _sum - AuthSum.Of(FindUser(name)),
+        _passwordRevisions.Remove(name),
+        _declarations);
 
     public AuthState WithRole(AuthRole role) => new(
-        IsEnabled, Revision + 1, Users, Roles.SetItem(role.Name, role), _sum - AuthSum.Of(FindRole(role.Name)) + AuthSum.Of(role), _passwordRevisions);
+        IsEnabled,
+        Revision + 1,
+        Users,
+        Roles.SetItem(role.Name, role),
+        _sum - AuthSum.Of(FindRole(role.Name)) + AuthSum.Of(role),
+        _passwordRevisions,
+        _declarations);
 
     /// <summary>Deletes the role and revokes it from all users.</summary>
     public AuthState WithoutRole(string name)
@@ -96,7 +133,8 @@ public sealed class AuthState
             sum += AuthSum.Of(left) - AuthSum.Of(holder);
         }
 
-        return new(IsEnabled, Revision + 1, users.ToImmutable(), Roles.Remove(name), sum, _passwordRevisions);
+        return new(
+            IsEnabled, Revision + 1, users.ToImmutable(), Roles.Remove(name), sum, _passwordRevisions, _declarations);
     }
 
     /// <summary>Users and roles from elsewhere, such as a checkpoint.</summary>
@@ -115,7 +153,8 @@ public sealed class AuthState
             sum += AuthSum.Of(role);
         }
 
-        return new(isEnabled, revision, allUsers, allRoles, sum, allUsers.Keys.ToImmutableDictionary(static name => name, _ => revision));
+        var passwordRevisions = allUsers.Keys.ToImmutableDictionary(static name => name, _ => revision);
+        return new(isEnabled, revision, allUsers, allRoles, sum, passwordRevisions, declarations: default);
     }
 
     /// <summary>Whether the requester has the root role.</summary>

@@ -51,7 +51,7 @@ internal static class AuthStateCodec
     public static Permission DecodePermission(ProtoFields fields)
         => new((PermissionType)fields.Int32(1), fields.Bytes(2).ToArray(), fields.Bytes(3).ToArray());
 
-    private static void Write(ProtoBuffer writer, AuthUser user)
+    public static void Write(ProtoBuffer writer, AuthUser user)
     {
         writer.String(1, user.Name);
         writer.Bytes(2, user.PasswordHash.Span);
@@ -64,7 +64,7 @@ internal static class AuthStateCodec
         writer.Message(4, user.HasNoPassword, static (options, hasNoPassword) => options.Bool(1, hasNoPassword));
     }
 
-    private static void Write(ProtoBuffer writer, AuthRole role)
+    public static void Write(ProtoBuffer writer, AuthRole role)
     {
         writer.String(1, role.Name);
         writer.Messages(2, role.Permissions, Write);

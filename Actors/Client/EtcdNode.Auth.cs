@@ -17,6 +17,9 @@ public sealed partial class EtcdNode
     /// </summary>
     public ValueTask<OpResult> AuthAsync(AuthRequest request, Credentials credentials) => SubmitAsync(request, credentials);
 
+    /// <summary>Runs an <see cref="AuthRequest"/> or a <see cref="DeclareUsersRequest"/> of this member.</summary>
+    internal ValueTask<OpResult> ApplyAuthFileAsync(RaftCommand command) => SubmitAsync(command, Credentials.Internal);
+
     /// <summary>Identifies the requester; null if it is anonymous or auth is disabled.</summary>
     /// <exception cref="EtcdException">The token is invalid.</exception>
     public ValueTask<AuthInfo?> IdentifyAsync(Credentials credentials)

@@ -70,7 +70,7 @@ internal sealed class WriteAdmission(EtcdNode node, NodeActors actors)
     {
         // The limit is for clients.
         MemberAttributesRequest => int.MaxValue,
-        StandbyRequest => Math.Max(node.Settings.RequestBytesMax, StandbyCommandBytesMax),
+        StandbyRequest or DeclareUsersRequest => Math.Max(node.Settings.RequestBytesMax, StandbyCommandBytesMax),
 
         // An update of a v2 user or role also carries the old record. Messages between members have room for both.
         V2Request { PrevValue.Length: > 0 } swap when swap.Path.StartsWith(V2Path.Auth, StringComparison.Ordinal)

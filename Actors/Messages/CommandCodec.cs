@@ -33,6 +33,7 @@ internal static class CommandCodec
                 V2Request v2 => (V2RequestCodec.Field, V2RequestCodec.Encode(requestId, v2)),
                 StandbyRequest standby => StandbyCodec.Encode(standby),
                 QuotaRequest quota => QuotaCodec.Encode(quota),
+                DeclareUsersRequest declare => (DeclareUsersCodec.Field, DeclareUsersCodec.Encode(declare)),
                 _ => (FieldOf(command), ProtoBuffer.Encode(command, WriteBody)),
             };
             return Encode(requestId, requester, field, body);
@@ -82,6 +83,7 @@ internal static class CommandCodec
                 case 1301: command = ReadMemberAttributes(reader.Bytes()); break;
                 case 1302: command = ReadDowngrade(reader.Bytes()); break;
                 case QuotaCodec.SetField or QuotaCodec.DeleteField: command = QuotaCodec.Decode(reader.Field, reader.Bytes()); break;
+                case DeclareUsersCodec.Field: command = DeclareUsersCodec.Decode(reader.Bytes()); break;
                 case var field when StandbyCodec.IsCommandField(field): command = StandbyCodec.Decode(field, reader.Bytes()); break;
                 default:
                     otherField = reader.Type == WireType.Bytes ? reader.Field : otherField;

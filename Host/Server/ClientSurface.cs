@@ -205,7 +205,7 @@ internal sealed class ClientSurface : IClientSurface
             _options, grpc, methods, router, probes, _registry, loggers, OwnsProcess && _startsAlone);
     }
 
-    public Task ApplyUsersAsync(CancellationToken stopping) => _declared?.ApplyAsync(stopping) ?? Task.CompletedTask;
+    public Task ApplyUsersAsync(CancellationToken stopping) => _declared?.RunAsync(stopping) ?? Task.CompletedTask;
 
     public async Task DrainAsync(TimeSpan timeout)
     {

@@ -42,6 +42,7 @@ internal static class EtcdExport
             new(EtcdSchema.AuthUsers, InOrder(state.State.Auth.Users.Values.Select(static user => Item(user.Name, AuthStateCodec.Encode(user))))),
             new(EtcdSchema.AuthRoles, InOrder(state.State.Auth.Roles.Values.Select(static role => Item(role.Name, AuthStateCodec.Encode(role))))),
             .. Quotas(state.State),
+            .. Declarations(state.State.Auth),
             .. Manifest(state),
         ];
     }
@@ -61,6 +62,10 @@ internal static class EtcdExport
 
     private static BboltBucket[] Quotas(ReplicatedState state)
         => state.Quotas.IsEmpty ? [] : [new(EtcdSchema.Quotas, [Item(EtcdSchema.Quotas, QuotaCodec.Encode(state.Quotas))])];
+
+    private static BboltBucket[] Declarations(AuthState auth) => auth.Declarations.IsEmpty
+        ? []
+        : [new(EtcdSchema.Declarations, [Item(EtcdSchema.Declarations, auth.Declarations.ToArray())])];
 
     private static BboltBucket[] Manifest(CapturedState state)
     {

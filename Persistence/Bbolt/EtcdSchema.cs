@@ -19,6 +19,9 @@ internal static class EtcdSchema
     /// <summary>Not in etcd, which ignores it: a bucket with all prefix quotas under one key of the same name.</summary>
     public const string Quotas = "actorEtcdQuotas";
 
+    /// <summary>Likewise, the record of what auth files have declared.</summary>
+    public const string Declarations = "actorEtcdDeclarations";
+
     /// <summary>Likewise, a checkpoint manifest without data, which says whose history the database has.</summary>
     public const string Manifest = "actorEtcdManifest";
 

@@ -151,6 +151,10 @@ internal sealed class EtcdDatabase : IDisposable
     /// <exception cref="BboltCorruptedException">They are malformed.</exception>
     public ImmutableArray<PrefixQuota> ReadQuotas() => Each(EtcdSchema.Quotas, static item => QuotaCodec.Decode(item.Value)).FirstOrDefault([]);
 
+    /// <summary>The <see cref="AuthState.Declarations"/> of our own export, which <see cref="Auth"/> lacks.</summary>
+    public Bytes ReadDeclarations()
+        => Each(EtcdSchema.Declarations, static item => new Bytes(item.Value.ToArray())).FirstOrDefault();
+
     /// <summary>What our own export says of its cluster, or nulls. Read <see cref="Records"/> first.</summary>
     /// <exception cref="BboltCorruptedException">It is malformed.</exception>
     public (CheckpointManifest? Manifest, ReplicatedState? Head) ReadManifest()

@@ -78,12 +78,19 @@ internal static class MemberImport
         {
             DirectoryId = (ulong)Random.Shared.NextInt64(1, long.MaxValue),
             Mark = log.Mark,
-            FeatureLevel = seed.Applier.Store.Quotas.IsEmpty ? FeatureTable.BaseLevel : QuotaRequest.Level,
+            FeatureLevel = FeatureLevelOf(seed.Applier),
         };
         transaction.Step(() => MetadataFile.Write(DiskFileSystem.Instance, paths.Member, metadata));
         var keys = seed.Applier.Store.View.KeyCount;
         return new ImportResult(paths.Data, clusterId, seed.Self, seed.Name, manifest.Store.Revision, manifest.Store.CompactRevision, keys, seed.Index);
     }
+
+    private static int FeatureLevelOf(Applier state) => state switch
+    {
+        { Auth.Declarations.IsEmpty: false } => DeclareUsersRequest.Level,
+        { Store.Quotas.IsEmpty: false } => QuotaRequest.Level,
+        _ => FeatureTable.BaseLevel,
+    };
 
     // A state beyond the memory quota is not refused: the member extends its quota, and may get more memory.
     private static MemberSeed Build(Func<StateImport, MemberSeed> build, StateImport import, Action<string> progress)

@@ -23,7 +23,7 @@ internal interface IClientSurface : IAsyncDisposable
     /// <summary>Opens the listeners.</summary>
     Task ListenAsync(EtcdNode node, ClusterSurvey survey, MemberBackup backup, MemberStandby standby);
 
-    /// <summary>Applies the users that the settings declare, if any. It retries until it succeeds.</summary>
+    /// <summary>Applies the users that the settings declare, if any, and follows their password files.</summary>
     Task ApplyUsersAsync(CancellationToken stopping);
 
     /// <summary>Stops accepting connections and lets running requests finish, until the timeout.</summary>

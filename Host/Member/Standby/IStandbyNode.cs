@@ -32,6 +32,9 @@ internal interface IStandbyNode
     /// <summary>Completes when this member has applied the command.</summary>
     Task SubmitAsync(StandbyRequest request, CancellationToken cancellationToken);
 
+    /// <summary>Likewise, for the source's record of auth files.</summary>
+    Task DeclareAsync(DeclareUsersRequest request, CancellationToken cancellationToken);
+
     /// <summary>Runs work that reads a whole store or file, which threads that serve requests should not do.</summary>
     Task<T> RunLongAsync<T>(Func<T> work, CancellationToken cancellationToken);
 }

@@ -58,6 +58,10 @@ internal sealed class StandbyNode(EtcdNode node) : IStandbyNode
     public async Task SubmitAsync(StandbyRequest request, CancellationToken cancellationToken)
         => await node.StandbyAsync(request).AsTask().Observed().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
+    public async Task DeclareAsync(DeclareUsersRequest request, CancellationToken cancellationToken)
+        => await node.ApplyAuthFileAsync(request).AsTask().Observed().WaitAsync(cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
     public Task<T> RunLongAsync<T>(Func<T> work, CancellationToken cancellationToken)
         => Task.Factory.StartNew(work, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }

@@ -219,9 +219,35 @@ internal sealed class UserCopier(
             // Another member has just copied the same users.
         }
 
+        await CopyDeclarationsAsync(snapshot, theirs, cancellationToken).ConfigureAwait(false);
         Volatile.Write(ref _usersCopiedAt, time.GetTimestamp());
         return !isFrozen || IsInForce();
 
         bool IsInForce() => theirs.Span.SequenceEqual(AuthStateCodec.Encode(node.Auth));
+    }
+
+    // After a promotion, this record keeps an outdated auth file from undoing the source's changes.
+    private async Task CopyDeclarationsAsync(Snapshot snapshot, Bytes theirUsers, CancellationToken cancellationToken)
+    {
+        var (auth, record) = (node.Auth, snapshot.Database.ReadDeclarations());
+        if (record == auth.Declarations || theirUsers != AuthStateCodec.Encode(auth))
+        {
+            return;
+        }
+
+        try
+        {
+            var request = new DeclareUsersRequest(auth.Revision, auth.DeclarationsDigest, record);
+            await node.DeclareAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (EtcdException refusal) when (refusal.Error == EtcdError.NotCapable)
+        {
+            log(LogLevel.WarningLevel, "standby: the source's record of auth files is not copied; "
+                + "upgrade or start the other members, and it comes with the next copy of the users");
+        }
+        catch (EtcdException refusal) when (refusal.Error == EtcdError.AuthOldRevision)
+        {
+            // Another member has just copied users or their record.
+        }
     }
 }

@@ -61,6 +61,7 @@ internal static class SnapshotRestore
             if (snapshot is not null)
             {
                 applier.Store.SetQuotas(snapshot.ReadQuotas());
+                applier.RestoreDeclarations(snapshot.ReadDeclarations());
             }
 
             var seed = MemberSeed.OfNewCluster(self, options.Name, members, applier, options.RevisionBump);

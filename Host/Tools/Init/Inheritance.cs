@@ -13,9 +13,9 @@ internal static class Inheritance
         "ETCD_FORCE_NEW_CLUSTER=", "ETCD_LEADER_PRIORITY=", "ETCD_DISTRIBUTED_TRACING_INSTANCE_ID=",
     ];
 
-    // Two clusters must not write to one backup, and a standby can have no arbiter.
+    // Two clusters must not write to one backup, and a standby can have neither an arbiter nor users of its own.
     private static readonly string[] ClusterSettings =
-        ["ETCD_INITIAL_CLUSTER_TOKEN=", "ETCD_BACKUP_", "ETCD_STANDBY_", "ETCD_ARBITER"];
+        ["ETCD_INITIAL_CLUSTER_TOKEN=", "ETCD_BACKUP_", "ETCD_STANDBY_", "ETCD_ARBITER", "ETCD_AUTH_FILE="];
 
     // As prefixes, these also match copies such as peer-key.pem.bak.
     private static readonly string[] OwnFiles =

@@ -224,6 +224,7 @@ internal sealed class RandomMessages(Random random)
                 SortDistinct(m.Members, static member => member.Id);
                 SortDistinct(m.Alarms, static alarm => (alarm.MemberID, alarm.Alarm));
                 (m.Auth, m.Versions, m.V2Deflated) = (UnlessEmpty(m.Auth), UnlessEmpty(m.Versions), ByteString.Empty);
+                m.Declarations = m.Auth is null ? ByteString.Empty : m.Declarations;
                 break;
         }
     }

@@ -91,6 +91,7 @@ internal static class SchemaViews
             v.Members.Removed,
             v.Members.Origin,
             Members = v.Members.Members.Values,
+            v.Auth.Declarations,
             Auth = Unless(AuthState.Initial, v.Auth),
             Versions = Unless(ClusterVersions.Unknown, v.Versions),
             V2 = Unless(V2State.Initial, v.V2),

@@ -58,6 +58,13 @@ public sealed class FormerMessagesSpec : LongTimeoutTestKit
         new StandbyRequest.Quotas(11, [new PrefixQuota("a/", 1, 2, 3)]),
         new QuotaRequest.SetQuota(new PrefixQuota("a/", 1, 2, 3)),
         new QuotaRequest.DeleteQuota("a/"),
+        new DeclareUsersRequest(1, 2, "record")
+        {
+            Users = [new("u", "hash", HasNoPassword: false, ["r"])],
+            Roles = [new("r", [])],
+            DeletedUsers = ["v"],
+            DeletedRoles = ["s"],
+        },
     ];
 
     internal static readonly RaftCommand[] Commands = [.. ((IEnumerable<object[]>)CommandCodecSpec.Commands).Select(row => (RaftCommand)row[0]), .. MoreCommands];

@@ -1,7 +1,7 @@
-using System.Text;
+using System.Collections.Immutable;
+using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Unicode;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Config;
@@ -12,25 +12,37 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 /// <summary>The users and roles that <c>--auth-file</c> declares, validated as a whole.</summary>
 internal sealed class AuthFile
 {
+    private readonly Dictionary<string, PasswordFile> _passwordFiles = [];
+
     private AuthFile(Document document, string directory)
     {
+        Prunes = document.Prune;
         Roles = [.. (document.Roles ?? []).Select(static role => RoleOf(role.Key, role.Value ?? []))];
         Users = [.. (document.Users ?? []).Select(user => UserOf(user.Key, user.Value ?? new(null, null), directory))];
         Require(Users.Any(static user => user.Name == AuthUser.Root), "auth needs the user root; add it to \"users\"");
+        Digest = ComputeDigest();
+
+        // A pipe can be read only now.
+        _ = ReadPasswords();
     }
+
+    /// <summary>Whether the file also removes what it does not declare.</summary>
+    public bool Prunes { get; }
 
     public IReadOnlyList<AuthRole> Roles { get; }
 
-    /// <summary>A user without a password logs in with a certificate.</summary>
-    public IReadOnlyList<(string Name, string? Password, string[] Roles)> Users { get; }
+    public IReadOnlyList<DeclaredUser> Users { get; }
+
+    /// <summary>Identifies what the file declares, apart from passwords, paths and order. It is stored.</summary>
+    public Bytes Digest { get; }
 
     /// <summary>
-    /// Whether this process has applied the file. A node that restarts within the process must not apply it again,
-    /// because that would undo what other members have applied from newer files.
+    /// The passwords with which this process has applied the file; null until it has. A node that restarts within the
+    /// process must not apply it again: without a record, that would undo what other members' newer files did.
     /// </summary>
-    public bool IsApplied { get; set; }
+    public ImmutableDictionary<string, string>? AppliedPasswords { get; set; }
 
-    /// <exception cref="ConfigException">The file, or a password file that it names, is missing or invalid.</exception>
+    /// <exception cref="ConfigException">The file is missing or invalid.</exception>
     public static AuthFile Read(string path)
     {
         try
@@ -44,6 +56,19 @@ internal sealed class AuthFile
             var reason = failure is IOException ? FileFailure.Of(failure) : failure.Message;
             throw new ConfigException($"cannot use --auth-file {path}: {reason}");
         }
+    }
+
+    /// <returns>The last valid password of each user who has had one, and why files are unusable now.</returns>
+    public (ImmutableDictionary<string, string> Passwords, string[] Problems) ReadPasswords()
+    {
+        foreach (var file in _passwordFiles.Values)
+        {
+            file.Refresh();
+        }
+
+        var passwords = Users.Where(static user => user.PasswordFile?.Password is not null)
+            .ToImmutableDictionary(static user => user.Name, static user => user.PasswordFile!.Password!);
+        return (passwords, [.. _passwordFiles.Values.Select(static file => file.Problem).OfType<string>()]);
     }
 
     private static AuthRole RoleOf(string name, Grant?[] grants)
@@ -73,18 +98,6 @@ internal sealed class AuthFile
         return new Permission(type, key.Memory, end.Memory);
     }
 
-    private static string ReadPassword(string path)
-    {
-        var password = File.ReadAllBytes(path);
-        Require(Utf8.IsValid(password), $"the password in {path} must be UTF-8 text");
-        var hasValidLength = password.Length is > 0 and <= Bcrypt.PasswordBytesMax;
-        Require(hasValidLength, $"the password in {path} must have 1 to {Bcrypt.PasswordBytesMax} bytes");
-
-        // A client that gets the same Secret as a variable would send the line break, and a person would not.
-        Require(password[^1] != '\n', $"the password in {path} ends with a line break; remove that");
-        return Encoding.UTF8.GetString(password);
-    }
-
     private static void Require(bool holds, string refusal)
     {
         if (!holds)
@@ -93,7 +106,22 @@ internal sealed class AuthFile
         }
     }
 
-    private (string, string?, string[]) UserOf(string name, User user, string directory)
+    private byte[] ComputeDigest()
+    {
+        var users = Users.Select(static user => new AuthUser(
+            user.Name, Bytes.Empty, user.PasswordFile is null, [.. user.Roles.Distinct().Order(NameOrder.Instance)]));
+        var roles = Roles.Select(static role => role with
+        {
+            Permissions = [.. role.Permissions.OrderBy(static one => (one.Key, one.RangeEnd))],
+        });
+        var declared = AuthStateCodec.Encode(AuthState.Of(isEnabled: true, revision: 0, users, roles));
+        return SHA256.HashData([Prunes ? (byte)1 : (byte)0, .. declared]);
+    }
+
+    private PasswordFile PasswordFileAt(string path)
+        => _passwordFiles.TryGetValue(path, out var known) ? known : _passwordFiles[path] = new PasswordFile(path);
+
+    private DeclaredUser UserOf(string name, User user, string directory)
     {
         Require(name.Length > 0, "a user needs a name");
         var roles = user.Roles ?? [];
@@ -103,11 +131,15 @@ internal sealed class AuthFile
             Require(isKnown, $"the user {name} has the role \"{role}\"; add that to \"roles\"");
         }
 
-        var password = user.PasswordFile is { } file ? ReadPassword(Path.Combine(directory, file)) : null;
-        return (name, password, name == AuthUser.Root ? [.. roles, AuthUser.Root] : roles);
+        var password = user.PasswordFile is { } file ? PasswordFileAt(Path.Combine(directory, file)) : null;
+        return new(name, password, name == AuthUser.Root ? [.. roles, AuthUser.Root] : roles);
     }
 
-    internal sealed record Document(Dictionary<string, User?>? Users, Dictionary<string, Grant?[]?>? Roles);
+    /// <param name="PasswordFile">Null for a user who logs in with a certificate.</param>
+    internal sealed record DeclaredUser(string Name, PasswordFile? PasswordFile, string[] Roles);
+
+    internal sealed record Document(
+        Dictionary<string, User?>? Users, Dictionary<string, Grant?[]?>? Roles, bool Prune = false);
 
     internal sealed record User(string? PasswordFile, string[]? Roles);
 

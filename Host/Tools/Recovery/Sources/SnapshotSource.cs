@@ -19,6 +19,7 @@ internal sealed class SnapshotSource(string path, RestoreTarget wanted) : Recove
         var members = MemberTable.Of(0, database.Members.DistinctBy(static member => member.Id));
         var applier = newStore().Load(database, members, V2State.Initial);
         applier.Store.SetQuotas(database.ReadQuotas());
+        applier.RestoreDeclarations(database.ReadDeclarations());
         Facts = Facts with { StateFrom = (MemberId.None, database.ConsistentIndex), Alarms = [.. applier.Alarms] };
         return Task.FromResult(applier);
     }

@@ -77,6 +77,11 @@ internal sealed class SimMember
 
         public Task SubmitAsync(StandbyRequest request, CancellationToken cancellationToken) => CommitAsync(request).WaitAsync(cancellationToken);
 
+        public Task DeclareAsync(DeclareUsersRequest request, CancellationToken cancellationToken)
+            => member.Cluster.Apply(request) is not EtcdError.None and var error
+                ? Task.FromException(new EtcdException(error))
+                : Task.CompletedTask;
+
         public Task<T> RunLongAsync<T>(Func<T> work, CancellationToken cancellationToken) => Task.FromResult(work());
 
         // A command takes effect even if its caller has stopped waiting.

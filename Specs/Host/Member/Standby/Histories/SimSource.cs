@@ -77,7 +77,7 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
         }
     }
 
-    public void Administer(AuthRequest request) => Write(request, Now.Keys, Now.Ttls);
+    public void Administer(RaftCommand request) => Write(request, Now.Keys, Now.Ttls);
 
     public void AddUser() => Administer(new AuthRequest.UserAdd($"user{++_values}", NewHash()));
 

@@ -30,6 +30,21 @@ internal sealed partial class StandbyHistory
         Finish();
     }
 
+    public void DeclareUsersAtSource()
+    {
+        Source.PutAndBeat();
+        var standby = StartAndLoad();
+        foreach (var name in (string[])["first", "second"])
+        {
+            var (revision, digest) = (Source.Auth.Revision, Source.Auth.DeclarationsDigest);
+            Source.Administer(new DeclareUsersRequest(revision, digest, name) { Roles = [new(name, [])] });
+            Clock.Run(TimeSpan.FromSeconds(30));
+            Require(standby.Auth.Declarations == name, "record of auth files is not copied", name);
+        }
+
+        Finish();
+    }
+
     /// <summary>Returns in the millisecond in which the first copy is complete.</summary>
     private SimStandby StartAndLoad()
     {

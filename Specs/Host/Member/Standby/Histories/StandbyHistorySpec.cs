@@ -32,6 +32,10 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
         => CheckAsync(isOldEtcd: true, static run => run.PromoteAfterUndoneUserChange(), Exemption.UndoneUserChange);
 
     [Fact]
+    public Task Standby_copies_the_record_of_auth_files_with_the_users()
+        => CheckAsync(isOldEtcd: false, static run => run.DeclareUsersAtSource());
+
+    [Fact]
     public async Task Seed_gives_the_same_history_again()
     {
         using var dir = new TempDir();
@@ -52,14 +56,14 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
         return history;
     });
 
-    private Task CheckAsync(bool isOldEtcd, Action<StandbyHistory> script, Exemption needed) => Task.Run(() =>
+    private Task CheckAsync(bool isOldEtcd, Action<StandbyHistory> script, params Exemption[] needed) => Task.Run(() =>
     {
         using var dir = new TempDir();
         var history = new StandbyHistory(isOldEtcd, dir.Path);
         script(history);
         history.Log.ForEach(output.WriteLine);
         Assert.Empty(history.Violations);
-        Assert.Equal(needed, Assert.Single(history.Exemptions));
+        Assert.Equal(needed, history.Exemptions);
     });
 
     private async Task CheckAsync(int[] seeds)

@@ -172,7 +172,7 @@ public sealed class GuardSpec : IDisposable
         Assert.Equal(2, _served.Count);
 
         _member.Apply(new AuthRequest.Enable());
-        file.IsApplied = true;
+        file.AppliedPasswords = file.ReadPasswords().Passwords;
         await _declared.ApplyAsync(CancellationToken.None);
 
         await Task.WhenAll(allowed);

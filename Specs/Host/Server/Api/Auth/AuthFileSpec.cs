@@ -23,12 +23,8 @@ public sealed class AuthFileSpec : IDisposable
 
     public AuthFileSpec()
     {
-        (string, string)[] passwords =
-            [("one", "1"), ("two", "2"), ("empty", ""), ("line", "1\n"), ("long", new string('x', 73))];
-        foreach (var (name, password) in passwords)
-        {
-            File.WriteAllText(Path.Combine(_dir.Path, name), password);
-        }
+        File.WriteAllText(Path.Combine(_dir.Path, "one"), "1");
+        File.WriteAllText(Path.Combine(_dir.Path, "two"), "2");
     }
 
     public void Dispose() => _dir.Dispose();
@@ -53,10 +49,6 @@ public sealed class AuthFileSpec : IDisposable
     [InlineData("{'users': {'root': {'password': 'one'}}}", "'password'")]
     [InlineData("{'users': {'root': {}, 'root': {}}}", "Duplicate")]
     [InlineData("{'users': {'root': {'roles': ['shop']}}}", "add that to \"roles\"")]
-    [InlineData("{'users': {'root': {'passwordFile': 'none'}}}", "none: no such file")]
-    [InlineData("{'users': {'root': {'passwordFile': 'empty'}}}", "1 to 72 bytes")]
-    [InlineData("{'users': {'root': {'passwordFile': 'long'}}}", "1 to 72 bytes")]
-    [InlineData("{'users': {'root': {'passwordFile': 'line'}}}", "line break")]
     [InlineData("{'roles': {'root': []}}", "cannot be named")]
     [InlineData("{'roles': {'r': [{'access': 'read'}]}}", "either \"key\" or \"prefix\"")]
     [InlineData("{'roles': {'r': [{'access': 'all', 'key': 'a'}]}}", "expected read, write or readwrite")]
@@ -185,6 +177,23 @@ public sealed class AuthFileSpec : IDisposable
         var node = await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
 
         await Poll.UntilAsync("auth", Application.WaitTimeout, () => Task.FromResult(node.Auth.IsEnabled));
+    }
+
+    [Fact]
+    public async Task Running_node_applies_a_password_file_that_appears_or_changes()
+    {
+        var path = Write("{'users': {'root': {'passwordFile': 'late'}}}");
+        await using var application = Application.Start(_dir, $"akka.etcd.security.auth-file = \"{path}\"");
+        var node = await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
+
+        foreach (var password in (string[])["1", "2"])
+        {
+            await File.WriteAllTextAsync(Path.Combine(_dir.Path, "late"), password);
+            await Poll.UntilAsync("the password", Application.WaitTimeout, () => Task.FromResult(node.Auth.IsEnabled
+                && Bcrypt.IsOf(node.Auth.Users["root"].PasswordHash, Bytes.FromUtf8(password).Span)));
+        }
+
+        Assert.Equal(DeclareUsersRequest.Level, node.Levels.InUse);
     }
 
     private static async Task<AuthState> ApplyAsync(EtcdNode node, AuthFile file)

@@ -1,0 +1,169 @@
+using System.Collections.Immutable;
+using ActorEtcd.Auth;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Messages;
+using Microsoft.Extensions.Logging;
+
+namespace ActorEtcd.Host.Server.Api.Auth;
+
+/// <summary>
+/// Applies one member's auth file to the cluster. Members may do this concurrently, and after a crash.
+/// <para>
+/// The record needs a feature level, and an upgrade alone must not put that in use. So the record begins when a file
+/// first changes something or asks to prune. Until all members support it, ordinary requests make the changes.
+/// </para>
+/// </summary>
+internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt bcrypt, ILogger logger)
+{
+    private bool _isRegistered;
+    private bool _wantsRecord;
+    private string[] _problems = [];
+
+    private bool HasRecord => !cluster.Auth.Declarations.IsEmpty;
+
+    /// <summary>Applies the file, unless this process has done so, and enables auth.</summary>
+    /// <exception cref="ConfigException">Auth is disabled, and a password file is unusable.</exception>
+    public async Task StartAsync()
+    {
+        await cluster.LinearizeAsync();
+        if (file.AppliedPasswords is not null)
+        {
+            return;
+        }
+
+        var (passwords, problems) = file.ReadPasswords();
+        if (!cluster.Auth.IsEnabled && problems is [var problem, ..])
+        {
+            throw new ConfigException(problem);
+        }
+
+        Report(problems);
+        await RunAsync(DeclarationStep.Start, passwords);
+
+        // This comes last, so that the first client finds its user complete. Every file asks for it, so a superseded
+        // one may do it too.
+        if (!cluster.Auth.IsEnabled)
+        {
+            await cluster.SubmitAsync(new AuthRequest.Enable());
+            Log("enabled auth");
+        }
+
+        file.AppliedPasswords = passwords;
+    }
+
+    /// <summary>Applies changed password files, and adds the member to a record that began after its start.</summary>
+    public async Task RefreshAsync()
+    {
+        var applied = file.AppliedPasswords!;
+        var (passwords, problems) = file.ReadPasswords();
+        Report(problems);
+        var changed = passwords.Except(applied).ToImmutableDictionary();
+        if (!_isRegistered && await MayRegisterAsync(applied, hasChange: !changed.IsEmpty))
+        {
+            await cluster.LinearizeAsync();
+            await RunAsync(DeclarationStep.Register, applied);
+        }
+
+        if (!changed.IsEmpty)
+        {
+            await cluster.LinearizeAsync();
+            await RunAsync(DeclarationStep.Reload, changed);
+            file.AppliedPasswords = passwords;
+        }
+    }
+
+    private async Task<bool> MayRegisterAsync(ImmutableDictionary<string, string> applied, bool hasChange)
+    {
+        if (HasRecord || !cluster.SupportsRecord)
+        {
+            return HasRecord;
+        }
+
+        if (_wantsRecord && !hasChange)
+        {
+            // The first file in the record counts as current, which it is not if another has changed the users since.
+            await cluster.LinearizeAsync();
+            var auth = cluster.Auth;
+            var (wanted, _) = await PlannerOf(applied).PlanAsync(DeclarationStep.Start, auth, [cluster.Self]);
+            _wantsRecord = !DeclareUsersRequest.Between(auth, wanted).ChangesAccess;
+        }
+
+        return _wantsRecord || hasChange;
+    }
+
+    private DeclarationPlanner PlannerOf(ImmutableDictionary<string, string> passwords)
+        => new(file, passwords, cluster.Self, bcrypt);
+
+    private async Task RunAsync(DeclarationStep step, ImmutableDictionary<string, string> passwords)
+    {
+        var planner = PlannerOf(passwords);
+        while (true)
+        {
+            var auth = cluster.Auth;
+            var (wanted, warnings) = await planner.PlanAsync(step, auth, [cluster.Self, .. cluster.Members]);
+            if (await TryChangeAsync(auth, wanted, needsRecord: file.Prunes || step != DeclarationStep.Start))
+            {
+                warnings.ForEach(warning => logger.LogWarning("{Warning}", warning));
+                return;
+            }
+
+            await cluster.LinearizeAsync();
+        }
+    }
+
+    /// <returns>False if another change came first.</returns>
+    private async Task<bool> TryChangeAsync(AuthState auth, AuthState wanted, bool needsRecord)
+    {
+        var request = DeclareUsersRequest.Between(auth, wanted);
+        var changes = AuthChanges.Between(auth, wanted);
+        _wantsRecord |= needsRecord || request.ChangesAccess;
+        if (auth.Declarations.IsEmpty && !(_wantsRecord && cluster.SupportsRecord))
+        {
+            return await TryChangeWithoutRecordAsync(changes);
+        }
+
+        try
+        {
+            if (request.ChangesAccess || wanted.Declarations != auth.Declarations)
+            {
+                await cluster.SubmitAsync(request);
+            }
+        }
+        catch (EtcdException refusal) when (refusal.Error == EtcdError.AuthOldRevision)
+        {
+            return false;
+        }
+
+        changes.ForEach(change => Log(change.Done));
+        _isRegistered = true;
+        return true;
+    }
+
+    private async Task<bool> TryChangeWithoutRecordAsync(List<(AuthRequest Request, string Done)> changes)
+    {
+        foreach (var (request, done) in changes)
+        {
+            if (HasRecord)
+            {
+                return false;
+            }
+
+            await cluster.SubmitAsync(request);
+            Log(done);
+        }
+
+        return true;
+    }
+
+    private void Report(string[] problems)
+    {
+        foreach (var problem in problems.Except(_problems))
+        {
+            logger.LogWarning("--auth-file leaves a password unchanged until its file is usable: {Reason}", problem);
+        }
+
+        _problems = problems;
+    }
+
+    private void Log(string change) => logger.LogInformation("--auth-file: {Change}", change);
+}

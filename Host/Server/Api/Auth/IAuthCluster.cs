@@ -1,0 +1,38 @@
+using ActorEtcd.Auth;
+using ActorEtcd.Client;
+using ActorEtcd.Messages;
+
+namespace ActorEtcd.Host.Server.Api.Auth;
+
+/// <summary>What applying an auth file needs of a member.</summary>
+internal interface IAuthCluster
+{
+    MemberId Self { get; }
+
+    IEnumerable<MemberId> Members { get; }
+
+    AuthState Auth { get; }
+
+    /// <summary>Whether every member is known to support <see cref="DeclareUsersRequest"/>.</summary>
+    bool SupportsRecord { get; }
+
+    Task LinearizeAsync();
+
+    /// <exception cref="EtcdException">The command was refused, or its outcome is unknown.</exception>
+    Task SubmitAsync(RaftCommand command);
+}
+
+internal sealed class AuthCluster(EtcdNode node) : IAuthCluster
+{
+    public MemberId Self => node.Settings.Raft.Id;
+
+    public IEnumerable<MemberId> Members => node.Members.Members.Keys;
+
+    public AuthState Auth => node.Auth;
+
+    public bool SupportsRecord => node.ClusterLevel >= DeclareUsersRequest.Level;
+
+    public async Task LinearizeAsync() => await node.LinearizeAsync(isReserved: true);
+
+    public async Task SubmitAsync(RaftCommand command) => await node.ApplyAuthFileAsync(command);
+}

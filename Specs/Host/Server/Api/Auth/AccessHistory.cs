@@ -1,0 +1,343 @@
+using System.Collections.Immutable;
+using ActorEtcd.Apply;
+using ActorEtcd.Auth;
+using ActorEtcd.Host.Member.Import;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Tools.Recovery.Sources;
+using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Log;
+using ActorEtcd.Messages;
+using ActorEtcd.Persistence.Bbolt;
+using ActorEtcd.Specs.Persistence.Support;
+using ActorEtcd.Store;
+using Xunit;
+using Grants = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
+
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
+
+/// <summary>
+/// Three hosts whose files are updated late or never, and which restart, are replaced and are restored, while an
+/// operator also changes users by hand. After each step, access must be that of the <see cref="AccessModel"/>.
+/// </summary>
+internal sealed class AccessHistory(string directory, int seed)
+{
+    private static readonly string[] UserNames = ["app", "ci"];
+    private static readonly string[] RoleNames = ["r", "s"];
+    private static readonly string[] Ranges = ["key a", "prefix a", "prefix b"];
+    private static readonly string[] Accesses = ["read", "write", "readwrite"];
+    private static readonly string[] Keys = ["a", "ab", "b"];
+    private static readonly string[] Passwords = ["p1", "p2", "p3", "p4"];
+
+    private readonly Random _random = new(seed);
+    private readonly SimAuthCluster _cluster = new();
+    private readonly List<ModelFile> _files = [];
+    private readonly Dictionary<Bytes, string?> _passwordOfHash = [];
+    private readonly List<string> _trace = [];
+    private Machine[] _hosts = [];
+    private AccessModel _model = new();
+    private AccessModel? _saved;
+    private ulong _lastId = 3;
+
+    public int StaleStarts { get; private set; }
+
+    private string SnapshotPath => Path.Combine(directory, "snapshot");
+
+    public async Task RunAsync(int steps)
+    {
+        var root = KeyValuePair.Create("root", (true, ImmutableSortedSet.Create("root")));
+        var roles = ImmutableSortedDictionary<string, Grants>.Empty;
+        _files.Add(new(false, ImmutableSortedDictionary.CreateRange([root]), roles));
+        _files.Add(Edited(Edited(Edited(_files[0]))));
+        _hosts = [.. _cluster.Members.Select(id => new Machine(Path.Combine(directory, $"{id}"), id, _files[^1]))];
+        foreach (var host in _hosts)
+        {
+            Array.ForEach([.. UserNames, "root"], user => Write(host, user, Passwords[0]));
+            await StartAsync(host);
+        }
+
+        // The model never forgets a version.
+        for (var step = 0; step < steps && _model.Changes < DeclarationHistory.VersionsKept; step++)
+        {
+            await StepAsync(Pick(_hosts));
+            Check();
+        }
+    }
+
+    private static HashSet<string> AccessOf(AuthState auth, Func<Bytes, string?> passwordOf) =>
+    [
+        .. from user in auth.Users.Values
+           let login = $"{user.Name}:{passwordOf(user.PasswordHash)}"
+           let requester = new AuthInfo(user.Name, auth.Revision)
+           from key in Keys
+           from right in new[]
+           {
+               login,
+               user.IsRoot ? $"{login} administers" : login,
+               auth.CheckRead(requester, key, default) == EtcdError.None ? $"{login} read {key}" : login,
+               auth.CheckWrite(requester, key, default) == EtcdError.None ? $"{login} write {key}" : login,
+           }
+           select right,
+    ];
+
+    private static void Write(Machine host, string user, string? password)
+    {
+        var path = Path.Combine(host.Folder, user);
+        host.Passwords[user] = password;
+        File.Delete(path);
+        if (password is not null)
+        {
+            File.WriteAllText(path, $"{password}\n");
+        }
+    }
+
+    private async Task StepAsync(Machine host)
+    {
+        switch (_random.Next(20))
+        {
+            case < 3:
+                _files.Add(_random.Next(4) == 0 ? Pick(_files) : Edited(Edited(_files[^1])));
+                host.File = _files[^1];
+                await StartAsync(host);
+                break;
+            case < 5:
+                host.File = _files[^1];
+                await StartAsync(host);
+                break;
+            case < 8:
+                await StartAsync(host);
+                break;
+            case < 12:
+                await ChangePasswordFileAsync(host);
+                break;
+            case < 13:
+                _trace.Add($"{host.Id} stops");
+                host.Sync = null;
+                break;
+            case < 14:
+                Replace(host);
+                host.File = Pick(_files);
+                await StartAsync(host);
+                break;
+            case < 17:
+                ChangeByHand();
+                break;
+            case < 18:
+                _cluster.Load(_cluster.Store.Applier);
+                break;
+            case var _ when _saved is null:
+                SaveSnapshot();
+                break;
+            default:
+                await RestoreAsync();
+                break;
+        }
+    }
+
+    private ModelFile Edited(ModelFile file)
+    {
+        var (user, role) = (Pick(UserNames), Pick(RoleNames));
+        var roles = file.Roles.Keys.Append("root").Where(_ => _random.Next(2) == 0).ToImmutableSortedSet();
+        var grants = Ranges.Where(_ => _random.Next(2) == 0)
+            .ToImmutableSortedDictionary(one => one, _ => Pick(Accesses));
+        return _random.Next(9) switch
+        {
+            < 3 => file with { Users = file.Users.SetItem(user, (_random.Next(5) > 0, roles)) },
+            < 6 => file with { Roles = file.Roles.SetItem(role, grants) },
+            6 => file with { Users = file.Users.Remove(user) },
+            7 => file with { Prunes = !file.Prunes },
+            _ => file with
+            {
+                Roles = file.Roles.Remove(role),
+                Users = file.Users.ToImmutableSortedDictionary(
+                    static one => one.Key, one => one.Value with { Roles = one.Value.Roles.Remove(role) }),
+            },
+        };
+    }
+
+    private async Task StartAsync(Machine host)
+    {
+        var path = Path.Combine(host.Folder, "auth.json");
+        await File.WriteAllTextAsync(path, host.File.Json);
+        host.Loaded.Clear();
+        _cluster.Interference = _cluster.Auth.IsEnabled && _random.Next(5) == 0 ? ChangeByHand : null;
+        var before = _cluster.Auth;
+        host.Sync = await _cluster.StartAsync(host.Id, path);
+        _cluster.Interference = null;
+        StaleStarts += _model.IsStale(host.Id, host.File) ? 1 : 0;
+        var passwords = host.LoadChanged();
+        _trace.Add($"{host.Id} starts with {host.File.Json} and {string.Join(' ', passwords)}");
+        _model = _model.Apply(host.Id, host.File, passwords, isStart: true, _cluster.Members);
+        CheckSingleChanges(before);
+    }
+
+    private async Task ChangePasswordFileAsync(Machine host)
+    {
+        var user = Pick([.. UserNames, "root"]);
+        Write(host, user, Pick<string?>([.. Passwords, .. Passwords, "", null]));
+        _trace.Add($"{host.Id} gets the password '{host.Passwords[user]}' of {user}");
+        if (host.Sync is not null)
+        {
+            await host.Sync.RefreshAsync();
+            if (host.LoadChanged() is { Count: > 0 } changed)
+            {
+                _model = _model.Apply(host.Id, host.File, changed, isStart: false, _cluster.Members);
+            }
+        }
+    }
+
+    private void Replace(Machine host)
+    {
+        _cluster.Members.Remove(host.Id);
+        _cluster.Members.Add(host.Id = ++_lastId);
+    }
+
+    private void ChangeByHand()
+    {
+        var (user, role, password) = (Pick([.. UserNames, "guest"]), Pick([.. RoleNames, "own"]), Pick(Passwords));
+        var hash = Convert.ToBase64String(Bcrypt.Hash(Bytes.FromUtf8(password).Span, Bcrypt.CostMin));
+        var (users, roles) = (_model.Users, _model.Roles);
+        AuthRequest request = (users.ContainsKey(user), roles.ContainsKey(role), _random.Next(7)) switch
+        {
+            (false, _, _) => new AuthRequest.UserAdd(user, hash),
+            (_, _, 0) => new AuthRequest.UserDelete(user),
+            (_, _, 1) => new AuthRequest.UserChangePassword(user, hash),
+            (_, false, _) => new AuthRequest.RoleAdd(role),
+            (_, _, 2) => new AuthRequest.RoleDelete(role),
+            (_, _, 3 or 4) => new AuthRequest.UserGrantRole(user, role),
+            _ => new AuthRequest.RoleGrantPermission(role, new Permission(PermissionType.ReadWrite, "a", "b")),
+        };
+        _trace.Add($"by hand: {request.GetType().Name} of {user}, {role}, {password}");
+        Assert.Equal(EtcdError.None, _cluster.Apply(request));
+        _model = request switch
+        {
+            AuthRequest.UserAdd => _model with { Users = users.Add(user, (password, [])) },
+            AuthRequest.UserDelete => _model with { Users = users.Remove(user) },
+            AuthRequest.UserChangePassword => _model with
+            {
+                Users = users.SetItem(user, (password, users[user].Roles)),
+            },
+            AuthRequest.RoleAdd => _model with { Roles = roles.Add(role, Grants.Empty) },
+            AuthRequest.RoleDelete => _model.WithoutRole(role),
+            AuthRequest.UserGrantRole => _model with
+            {
+                Users = users.SetItem(user, (users[user].Password, users[user].Roles.Add(role))),
+            },
+            _ => _model with { Roles = roles.SetItem(role, roles[role].SetItem("prefix a", "readwrite")) },
+        };
+    }
+
+    private void SaveSnapshot()
+    {
+        _trace.Add("snapshot");
+        var store = _cluster.Store;
+        var state = new CapturedState(store.Store.View, store.Applier.CaptureState(), RaftConfiguration.Empty);
+        using var file = File.Create(SnapshotPath);
+        BboltWriter.Plan(EtcdExport.Buckets(state, new Version(3, 6))).WriteTo(file);
+        _saved = _model;
+    }
+
+    private async Task RestoreAsync()
+    {
+        _trace.Add("restore");
+        var import = new StateImport(new MemorySegmentStorage(), static _ => { })
+        {
+            Settings = new StoreSettings { SegmentCapacity = 4096 },
+        };
+        var source = new SnapshotSource(SnapshotPath, RestoreTarget.Latest);
+        _cluster.Load(await source.ReplayAsync(() => import, RestoreTarget.Latest, CancellationToken.None));
+        (_model, _saved) = (_saved!, null);
+
+        // A restore with the same token and addresses gives the members their former ids.
+        if (_random.Next(2) == 0)
+        {
+            Array.ForEach(_hosts, Replace);
+        }
+
+        foreach (var host in _hosts)
+        {
+            await StartAsync(host);
+        }
+    }
+
+    private void Check()
+    {
+        HashSet<string> expected =
+        [
+            .. from user in _model.Users
+               let login = $"{user.Key}:{user.Value.Password}"
+               from key in Keys
+               from access in Accesses[..2]
+               from right in new[]
+               {
+                   login,
+                   user.Value.Roles.Contains("root") ? $"{login} administers" : login,
+                   _model.Allows(user.Key, access, key) ? $"{login} {access} {key}" : login,
+               }
+               select right,
+        ];
+        var actual = AccessOf(_cluster.Auth, PasswordOf);
+        var (extra, missing) = (string.Join(", ", actual.Except(expected)), string.Join(", ", expected.Except(actual)));
+        Require(actual.SetEquals(expected), $"too much access: {extra}; too little: {missing}");
+        Require(_model.Roles.Keys.Append("root").ToHashSet().SetEquals(_cluster.Auth.Roles.Keys), "the roles differ");
+    }
+
+    // A cluster with an older member gets there through single requests, and clients see each state in between.
+    private void CheckSingleChanges(AuthState state)
+    {
+        if (!state.IsEnabled)
+        {
+            return;
+        }
+
+        var (old, wanted) = (AccessOf(state, PasswordOf), AccessOf(_cluster.Auth, PasswordOf));
+        foreach (var (request, done) in AuthChanges.Between(state, _cluster.Auth))
+        {
+            state = AuthTransitions.Apply(state, request);
+            Require(AccessOf(state, PasswordOf).IsSubsetOf(old.Union(wanted)), $"too much access after: {done}");
+        }
+
+        Require(AccessOf(state, PasswordOf).SetEquals(wanted), "single requests give other access");
+    }
+
+    private string? PasswordOf(Bytes hash) => _passwordOfHash.TryGetValue(hash, out var known)
+        ? known
+        : _passwordOfHash[hash] = Array.Find(Passwords, one => Bcrypt.IsOf(hash, Bytes.FromUtf8(one).Span));
+
+    private void Require(bool holds, string violation)
+    {
+        if (!holds)
+        {
+            Assert.Fail($"seed {seed}: {violation}\n{string.Join('\n', _trace)}");
+        }
+    }
+
+    private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
+
+    private sealed class Machine(string folder, ulong id, ModelFile file)
+    {
+        public string Folder { get; } = Directory.CreateDirectory(folder).FullName;
+
+        public ulong Id { get; set; } = id;
+
+        public ModelFile File { get; set; } = file;
+
+        /// <summary>What the files hold; null for a missing one.</summary>
+        public Dictionary<string, string?> Passwords { get; } = [];
+
+        /// <summary>What the running process has read from them.</summary>
+        public Dictionary<string, string> Loaded { get; } = [];
+
+        /// <summary>Null while the member is down.</summary>
+        public AuthFileSync? Sync { get; set; }
+
+        public Dictionary<string, string> LoadChanged()
+        {
+            var changed = File.Users.Where(static user => user.Value.HasPassword)
+                .Select(static user => user.Key)
+                .Where(user => Passwords[user] is { Length: > 0 } now && now != Loaded.GetValueOrDefault(user))
+                .ToDictionary(static user => user, user => Passwords[user]!);
+            changed.ToList().ForEach(one => Loaded[one.Key] = one.Value);
+            return changed;
+        }
+    }
+}

@@ -1,0 +1,269 @@
+using System.Text;
+using ActorEtcd.Apply;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Log;
+using ActorEtcd.Messages;
+using ActorEtcd.Persistence.Bbolt;
+using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Persistence.Import;
+using ActorEtcd.Specs.Host.Member.Import;
+using ActorEtcd.Specs.Persistence.Support;
+using ActorEtcd.Specs.Support;
+using Google.Protobuf;
+using Microsoft.Extensions.Logging;
+using Xunit;
+using Xunit.Abstractions;
+using Proto = ActorEtcd.Persistence.Protos;
+
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
+
+public sealed class AuthFileSyncSpec : IDisposable
+{
+    private const string Old = "{'users': {'root': {'passwordFile': 'one'}, 'ci': {'roles': ['root']}}}";
+    private const string New = "{'users': {'root': {'passwordFile': 'two'}}}";
+    private const string Pruning = "{'prune': true, 'users': {'root': {'passwordFile': 'one'}}}";
+    private const string WithApp = "{'users': {'root': {'passwordFile': 'one'}, 'app': {'passwordFile': 'app'}}}";
+
+    private readonly TempDir _dir = new();
+    private readonly SimAuthCluster _cluster = new();
+    private readonly ITestOutputHelper _output;
+
+    public AuthFileSyncSpec(ITestOutputHelper output)
+    {
+        _output = output;
+        Write("one", "1");
+        Write("two", "2");
+    }
+
+    public void Dispose() => _dir.Dispose();
+
+    [Fact]
+    public async Task Access_in_generated_histories_is_that_of_the_model()
+    {
+        var staleStarts = 0;
+        foreach (var seed in Enumerable.Range(SpecEnvironment.NextSeed(), SpecEnvironment.Length(brief: 20, full: 500)))
+        {
+            _output.WriteLine($"seed {seed}");
+            var history = new AccessHistory(Path.Combine(_dir.Path, $"{seed}"), seed);
+            await history.RunAsync(steps: 40);
+            staleStarts += history.StaleStarts;
+        }
+
+        Assert.InRange(staleStarts, 20, int.MaxValue);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task Superseded_file_of_a_returning_or_new_member_changes_nothing_and_warns(int member)
+    {
+        await StartAsync(1, Old);
+        await StartAsync(3, Old);
+        await StartAsync(1, New);
+        _cluster.Apply(new AuthRequest.UserDelete("ci"));
+        var revision = _cluster.Auth.Revision;
+
+        await StartAsync(member, Old);
+
+        Assert.Equal(revision, _cluster.Auth.Revision);
+        Assert.True(_cluster.Log.Has(LogLevel.Warning, "has applied a newer --auth-file"));
+    }
+
+    [Fact]
+    public async Task Member_that_was_down_for_more_changes_than_are_kept_still_changes_nothing()
+    {
+        await StartAsync(3, Old);
+        for (var change = 0; change < 2 * DeclarationHistory.VersionsKept; change++)
+        {
+            await StartAsync(1, $"{{'prune': true, 'users': {{'root': {{}}, 'u{change}': {{}}}}}}");
+        }
+
+        await StartAsync(3, Old);
+
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+        var record = DeclarationRecord.Decode(_cluster.Auth.Declarations.Memory);
+        Assert.Equal((DeclarationHistory.VersionsKept + 1, 2), (record.File.Versions.Length, record.Users.Count));
+    }
+
+    [Fact]
+    public async Task Upgrade_with_an_unchanged_file_keeps_the_feature_level()
+    {
+        await UpgradeAsync();
+        Assert.True(_cluster.Auth.Declarations.IsEmpty);
+    }
+
+    [Fact]
+    public async Task First_change_after_an_upgrade_supersedes_the_files_of_the_running_members()
+    {
+        var running = await UpgradeAsync();
+        await StartAsync(1, New);
+        await running.RefreshAsync();
+
+        await StartAsync(3, Old);
+
+        Assert.True(HasPassword("root", "2"));
+    }
+
+    [Fact]
+    public async Task First_pruning_file_deletes_a_user_whom_only_a_running_member_declared()
+    {
+        var running = await UpgradeAsync();
+        await StartAsync(1, Pruning);
+        await running.RefreshAsync();
+
+        await StartAsync(3, Pruning);
+
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [Fact]
+    public async Task Change_beside_an_older_member_is_applied_at_once_and_recorded_later()
+    {
+        _cluster.SupportsRecord = false;
+        var stale = await StartAsync(3, Old);
+        var current = await StartAsync(1, New);
+        Write("two", "3");
+        await current.RefreshAsync();
+        Assert.True(HasPassword("root", "3"));
+
+        _cluster.SupportsRecord = true;
+        await stale.RefreshAsync();
+        await current.RefreshAsync();
+        await stale.RefreshAsync();
+        await StartAsync(3, Old);
+
+        Assert.True(HasPassword("root", "3"));
+    }
+
+    [Fact]
+    public async Task Narrowed_file_without_prune_warns_of_each_grant_that_is_left()
+    {
+        await StartAsync(1, """
+            {'users': {'root': {}, 'ci': {'roles': ['root']}, 'gone': {}},
+             'roles': {'r': [{'access': 'write', 'prefix': 'a'}], 'old': []}}
+            """);
+        await StartAsync(1, "{'users': {'root': {}, 'ci': {}}, 'roles': {'r': []}}");
+
+        Assert.Equal(
+            [
+                "the cluster keeps the user gone", "the cluster keeps the role old", "the user ci keeps the role root",
+                "the role r keeps the Write permission on the keys from a",
+            ],
+            _cluster.Log.Lines.Where(line => line.Level == LogLevel.Warning).Select(line => line.Text.Split(',')[0]));
+    }
+
+    [Theory]
+    [InlineData("pw\n", "utf-8")]
+    [InlineData("pw\r\n", "utf-8")]
+    [InlineData("\uFEFFpw", "utf-8")]
+    [InlineData("\uFEFFpw\r\n", "utf-16")]
+    public async Task Password_file_as_an_editor_saves_it_gives_the_password(string text, string encoding)
+    {
+        await File.WriteAllBytesAsync(Path.Combine(_dir.Path, "app"), Encoding.GetEncoding(encoding).GetBytes(text));
+        await StartAsync(1, WithApp);
+        Assert.True(HasPassword("app", "pw"));
+    }
+
+    [Theory]
+    [InlineData(0, -1, "no such file")]
+    [InlineData(0, 0, "1 to 72 bytes")]
+    [InlineData('x', 73, "1 to 72 bytes")]
+    [InlineData(0xE4, 1, "UTF-8 text")]
+    public async Task Unusable_password_file_keeps_auth_from_being_enabled_and_later_changes_nothing(
+        int letter, int length, string reason)
+    {
+        var path = Path.Combine(_dir.Path, "app");
+        await SpoilAsync();
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() => StartAsync(1, WithApp));
+        Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+        Write("app", "first");
+        await StartAsync(1, WithApp);
+
+        await SpoilAsync();
+        var member = await StartAsync(1, WithApp);
+        await member.RefreshAsync();
+        Assert.True(HasPassword("app", "first"));
+        Assert.Single(_cluster.Log.Lines, line => line.Text.Contains(reason, StringComparison.Ordinal));
+
+        Write("app", "second");
+        await member.RefreshAsync();
+        Assert.True(HasPassword("app", "second"));
+
+        Task SpoilAsync()
+        {
+            File.Delete(path);
+            return length < 0
+                ? Task.CompletedTask
+                : File.WriteAllBytesAsync(path, Enumerable.Repeat((byte)letter, length).ToArray());
+        }
+    }
+
+    [Fact]
+    public async Task Restored_snapshot_keeps_the_record_and_its_feature_level()
+    {
+        await StartAsync(1, Old);
+        var (store, snapshot) = (_cluster.Store, Path.Combine(_dir.Path, "snapshot"));
+        var state = new CapturedState(store.Store.View, store.Applier.CaptureState(), RaftConfiguration.Empty);
+        using (var file = File.Create(snapshot))
+        {
+            BboltWriter.Plan(EtcdExport.Buckets(state, new Version(3, 6))).WriteTo(file);
+        }
+
+        var settings = MemberSettings.Alone(_dir.Path);
+        await Restored.RestoreAsync(settings, snapshot, skipHashCheck: true);
+
+        var paths = new ImportPaths(settings.DataDir, null);
+        Assert.Equal(DeclareUsersRequest.Level, MetadataFile.Read(paths.Member)!.FeatureLevel);
+        Assert.Equal(_cluster.Auth.Declarations, Restored.Read(paths).Applier.Auth.Declarations);
+    }
+
+    [Fact]
+    public async Task Record_follows_the_schema_and_has_only_the_stored_hash_of_a_password()
+    {
+        await StartAsync(3, "{'users': {'root': {'passwordFile': 'one'}}, 'roles': {'r': []}}");
+
+        // Later releases must compute the same digest, or a superseded file would pass for a changed one.
+        var digest = Convert.FromHexString("9B13EACC8DBEBB6740112404269C67B5567A803E3EB0854EB8914877E45B23E3");
+        var password = new Proto.PasswordHistory { User = "root" };
+        password.Versions.Add(VersionOf(_cluster.Auth.Users["root"].PasswordHash.ToArray()));
+        var expected = new Proto.DeclarationRecord
+        {
+            Files = { VersionOf(digest) },
+            Passwords = { password },
+            Users = { "root" },
+            Roles = { "r" },
+        };
+        Assert.Equal(expected.ToByteArray(), _cluster.Auth.Declarations.ToArray());
+
+        static Proto.DeclaredVersion VersionOf(byte[] fingerprint) => new()
+        {
+            Fingerprint = ByteString.CopyFrom(fingerprint),
+            Members = { new Proto.DeclaringMember { Id = 3 } },
+        };
+    }
+
+    /// <returns>Member 3, which now runs the old file under this release.</returns>
+    private async Task<AuthFileSync> UpgradeAsync()
+    {
+        _cluster.SupportsRecord = false;
+        await StartAsync(1, Old);
+        _cluster.SupportsRecord = true;
+        var running = await StartAsync(3, Old);
+        await running.RefreshAsync();
+        return running;
+    }
+
+    private Task<AuthFileSync> StartAsync(int member, string json)
+        => _cluster.StartAsync((ulong)member, Write("auth.json", json.Replace('\'', '"')));
+
+    private bool HasPassword(string user, string password)
+        => Bcrypt.IsOf(_cluster.Auth.Users[user].PasswordHash, Encoding.UTF8.GetBytes(password));
+
+    private string Write(string name, string text)
+    {
+        var path = Path.Combine(_dir.Path, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+}

@@ -1,0 +1,73 @@
+using ActorEtcd.Apply;
+using ActorEtcd.Auth;
+using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Log;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Host.Member.Hosting;
+using ActorEtcd.Store;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
+
+/// <summary>Members that apply auth files to the real state machine, without Raft.</summary>
+internal sealed class SimAuthCluster
+{
+    public AppliedStore Store { get; private set; } = new();
+
+    public AuthState Auth => Store.Applier.Auth;
+
+    public List<ulong> Members { get; } = [1, 2, 3];
+
+    /// <summary>False while a member is down or runs an older release, unless the level is in use.</summary>
+    public bool SupportsRecord { get; set; } = true;
+
+    /// <summary>Runs once, just before a member's next command is applied.</summary>
+    public Action? Interference { get; set; }
+
+    public RecordedLog Log { get; } = new();
+
+    public async Task<AuthFileSync> StartAsync(ulong member, string path)
+    {
+        var sync = new AuthFileSync(AuthFile.Read(path), new Node(this, new(member)), new Bcrypt(Bcrypt.CostMin), Log);
+        await sync.StartAsync();
+        return sync;
+    }
+
+    public EtcdError Apply(RaftCommand command)
+    {
+        Store.Apply(Store.EntryOf(command, requester: AuthInfo.Internal));
+        return Store.Apply().Outcomes[0].Error;
+    }
+
+    /// <summary>Continues from a checkpoint of the state.</summary>
+    public void Load(Applier state)
+    {
+        var encoded = ReplicatedStateCodec.Encode(state.CaptureState());
+        Store = new(new(), new CheckpointManifest(0, 0, RaftConfiguration.Empty, StoreManifest.Empty, encoded));
+        Assert.Equal(state.StateDigest, Store.Applier.StateDigest);
+    }
+
+    private sealed class Node(SimAuthCluster cluster, MemberId self) : IAuthCluster
+    {
+        public MemberId Self => self;
+
+        public IEnumerable<MemberId> Members => cluster.Members.Select(static id => new MemberId(id));
+
+        public AuthState Auth => cluster.Auth;
+
+        public bool SupportsRecord => cluster.SupportsRecord;
+
+        public Task LinearizeAsync() => Task.CompletedTask;
+
+        public Task SubmitAsync(RaftCommand command)
+        {
+            Assert.True(SupportsRecord || FeatureTable.Current.LevelOf(command) == FeatureTable.BaseLevel);
+            var interference = cluster.Interference;
+            cluster.Interference = null;
+            interference?.Invoke();
+            var error = cluster.Apply(command);
+            return error == EtcdError.None ? Task.CompletedTask : throw new EtcdException(error);
+        }
+    }
+}
