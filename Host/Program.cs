@@ -1,3 +1,4 @@
+using ActorEtcd;
 using ActorEtcd.Host;
 using ActorEtcd.Host.Tools.Bench;
 using ActorEtcd.Host.Tools.Cli;
@@ -14,6 +15,9 @@ using ActorEtcd.Host.Tools.Utl;
 ClosedDescriptors.Replace();
 IgnoredInterrupt.Restore();
 MissingHome.Replace();
+
+// The runtime's setting would fix the number for every machine.
+ThreadPool.SetMinThreads(Parallelism.Threads, completionPortThreads: 1);
 
 // The tools must start quickly, so they load none of the server's code.
 Task<int> run = (RawCommandLine.CalledAs(), args) switch

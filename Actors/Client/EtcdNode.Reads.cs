@@ -20,13 +20,10 @@ public sealed partial class EtcdNode
     /// <summary>A read of this many keys needs a slot. Smaller reads take a few milliseconds at most.</summary>
     private const long LargeReadKeys = 10_000;
 
-    /// <summary>
-    /// Limits concurrent large reads and leaves one CPU free. The actors share the thread pool, so unlimited large reads would starve
-    /// them and delay heartbeats.
-    /// </summary>
-    private readonly UserShares _turns = new("large reads in progress", LargeReadsMax);
+    private readonly LargeReads _largeReads;
 
-    internal static int LargeReadsMax => Math.Max(1, Environment.ProcessorCount - 1);
+    /// <summary>Leaves one CPU free.</summary>
+    internal static int LargeReadsMax => Math.Max(1, Parallelism.Cores - 1);
 
     /// <summary>
     /// Reads a range. It is linearizable unless the request is serializable. Throws <see cref="EtcdException"/> on a timeout, a missing
@@ -55,19 +52,24 @@ public sealed partial class EtcdNode
             Refuse(await CheckBeforeCountingAsync(request, credentials).ConfigureAwait(false));
         }
 
-        if (KeysOf(request) + ComparedKeysOf(request) < LargeReadKeys)
+        var keys = KeysOf(request) + ComparedKeysOf(request);
+        if (keys < LargeReadKeys)
         {
             return await ReadAllowedAsync(request, read, credentials).ConfigureAwait(false);
         }
 
-        return await ReadInTurnAsync(request, read, credentials, caller).ConfigureAwait(false);
+        return await ReadInTurnAsync(request, keys, read, credentials, caller).ConfigureAwait(false);
     }
 
     // Separate, so that small reads allocate no closure.
     private ValueTask<TResult> ReadInTurnAsync<TRequest, TResult>(
-        TRequest request, Func<EtcdNode, TRequest, TResult> read, Credentials credentials, IRemoteCaller? caller)
+        TRequest request,
+        long keys,
+        Func<EtcdNode, TRequest, TResult> read,
+        Credentials credentials,
+        IRemoteCaller? caller)
         where TRequest : RequestOp
-        => _turns.RunInTurnAsync(TenantOf(credentials), caller, () => ReadAllowedAsync(request, read, credentials));
+        => _largeReads.RunAsync(TenantOf(credentials), caller, keys, () => ReadAllowedAsync(request, read, credentials));
 
     /// <summary>
     /// Waits until this member has applied everything that was committed before the call, using Raft's ReadIndex. Throws

@@ -8,14 +8,15 @@ internal static class FairQueue
     /// <summary>Runs expensive work. Within a user's share, its connections take turns.</summary>
     /// <exception cref="OperationCanceledException">The caller left before the work started.</exception>
     public static async ValueTask<T> RunInTurnAsync<T>(
-        this UserShares shares, Tenant user, IRemoteCaller? caller, Func<ValueTask<T>> work)
+        this UserShares shares, Tenant user, IRemoteCaller? caller, Func<ValueTask<T>> work, long bytes = 0)
     {
         var (own, cancellation) = (caller?.Turns, caller?.CancellationToken ?? default);
         cancellation.ThrowIfCancellationRequested();
         await (own?.WaitAsync(cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
         try
         {
-            return await shares.RunAsync(user, Timeout.InfiniteTimeSpan, WorkAsync, cancellation).ConfigureAwait(false);
+            return await RunAsync(shares, user, bytes, Timeout.InfiniteTimeSpan, WorkAsync, cancellation)
+                .ConfigureAwait(false);
         }
         finally
         {
@@ -32,11 +33,15 @@ internal static class FairQueue
     }
 
     /// <exception cref="EtcdException">The turn did not come within the timeout.</exception>
-    public static async ValueTask<T> RunAsync<T>(
-        this UserShares shares, Tenant user, TimeSpan timeout, Func<ValueTask<T>> work, CancellationToken left)
+    public static ValueTask<T> RunAsync<T>(
+        this UserShares shares, Tenant user, TimeSpan timeout, Func<ValueTask<T>> work, CancellationToken left) =>
+        RunAsync(shares, user, bytes: 0, timeout, work, left);
+
+    private static async ValueTask<T> RunAsync<T>(
+        UserShares shares, Tenant user, long bytes, TimeSpan timeout, Func<ValueTask<T>> work, CancellationToken left)
     {
         var due = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var turn = new UserShares.Turn(user, Waiter: due);
+        var turn = new UserShares.Turn(user, bytes, due);
         try
         {
             if (!shares.Enter(turn))

@@ -8,7 +8,8 @@ namespace ActorEtcd.Requests;
 internal sealed class UserShares(string what, long window = long.MaxValue)
 {
     /// <summary>A request takes one more slot of the window for each of this many bytes.</summary>
-    private const int SlotBytes = 16 << 10;
+    public const int SlotBytes = 16 << 10;
+
     private const int ReportedBacklog = 16;
 
     private readonly Lock _gate = new();
@@ -17,6 +18,20 @@ internal sealed class UserShares(string what, long window = long.MaxValue)
     private long _slots;
 
     public long Window { get; set; } = window;
+
+    /// <summary>The number of requests that the log gives as the limit, if a request takes many slots.</summary>
+    public long? ReportedWindow { get; init; }
+
+    public long Running
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _held.Values.Sum(static held => held.Count) - _round.Values.Sum(static backlog => backlog.Count);
+            }
+        }
+    }
 
     /// <summary>The user's requests that run or wait.</summary>
     public (long Count, long Bytes) HeldBy(Tenant user)
@@ -48,7 +63,7 @@ internal sealed class UserShares(string what, long window = long.MaxValue)
 
         if (ahead.Name != turn.User.Name && ahead.Waiting >= ReportedBacklog)
         {
-            turn.User.Report?.Invoke(new(ahead.Name, what, ahead.Held, Window));
+            turn.User.Report?.Invoke(new(ahead.Name, what, ahead.Held, ReportedWindow ?? Window));
         }
 
         return false;

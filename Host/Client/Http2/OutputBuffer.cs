@@ -82,7 +82,9 @@ internal sealed class OutputBuffer(bool isShared = false)
 
     public void AppendFrameHeader(int length, byte type, byte flags, int streamId)
     {
-        Span<byte> header = Append(Frames.HeaderSize);
+        // If the buffer had to grow for the payload and could not, the header would be sent alone.
+        Span<byte> header = Append(Frames.HeaderSize + length);
+        Count -= length;
         header[0] = (byte)(length >> 16);
         header[1] = (byte)(length >> 8);
         header[2] = (byte)length;

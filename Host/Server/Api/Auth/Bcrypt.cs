@@ -21,7 +21,7 @@ internal sealed partial class Bcrypt(int cost)
     /// <summary>bcrypt's maximum password length. Go refuses to hash longer ones.</summary>
     public const int PasswordBytesMax = 72;
 
-    private readonly UserShares _slots = new("logins in progress", Math.Max(1, Environment.ProcessorCount / 2));
+    private readonly UserShares _slots = new("logins in progress", Math.Max(1, Parallelism.Cores / 2));
 
     /// <exception cref="GrpcStatusException">The password is too long to be hashed.</exception>
     public Task<byte[]> HashAsync(string password)

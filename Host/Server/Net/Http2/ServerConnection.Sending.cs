@@ -42,6 +42,9 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
     /// <summary>A GOAWAY for a protocol error is queued as the last frame.</summary>
     private bool _isSentAway;
 
+    /// <summary>The output may end within a frame or a message, so none of it may be sent.</summary>
+    private bool _isTorn;
+
     /// <summary>The last bytes have been sent.</summary>
     private bool _hasSentLast;
 
@@ -62,6 +65,11 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
             }
 
             SendLocked(stream);
+            if (_isTorn)
+            {
+                throw new InsufficientMemoryException("the heap has no room for a response; closing its connection");
+            }
+
             flushed = default;
             if (!HasBufferSpaceLocked(stream))
             {
@@ -93,8 +101,27 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
         && (stream.Unsent.Count == 0
             || (stream.Unsent.Left.Length <= StreamBytesMax && Account?.HasRoom(ClientResource.BufferedBytes, StreamBytesMax) != false));
 
-    /// <summary>Frames the handler's output, as far as flow control allows.</summary>
     private void SendLocked(ServerStream stream)
+    {
+        try
+        {
+            FrameResponseLocked(stream);
+        }
+        catch (OutOfMemoryException)
+        {
+            TearLocked();
+        }
+    }
+
+    // Resetting the stream would not do: the client's header table and windows may already differ from this side's.
+    private void TearLocked()
+    {
+        _isTorn = _closesWhenSent = true;
+        SendSoonLocked();
+    }
+
+    /// <summary>Frames the handler's output, as far as flow control allows.</summary>
+    private void FrameResponseLocked(ServerStream stream)
     {
         ReadOnlySpan<byte> written = stream.IsHead ? [] : stream.Response.Written;
         _pings.Responded();
@@ -130,9 +157,16 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
             return;
         }
 
-        stream.Unsent.Take(AppendData(stream, stream.Unsent.Left));
-        stream.ChargeUnsent();
-        EndLocked(stream);
+        try
+        {
+            stream.Unsent.Take(AppendData(stream, stream.Unsent.Left));
+            stream.ChargeUnsent();
+            EndLocked(stream);
+        }
+        catch (OutOfMemoryException)
+        {
+            TearLocked();
+        }
     }
 
     private void EndLocked(ServerStream stream)
@@ -351,7 +385,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
 
                     ChargeOutputLocked();
                     ReleaseBufferSpaceLocked();
-                    if (_filling.Count == 0 || _isEnded)
+                    if (_filling.Count == 0 || _isEnded || _isTorn)
                     {
                         _isSending = false;
                         if (!_closesWhenSent && !_isSentAway)

@@ -226,17 +226,4 @@ public sealed class DrainSpec
             return released;
         }
     }
-
-    private sealed class BareSocket(Socket socket) : IByteStream
-    {
-        public ValueTask<int> ReceiveAsync(Memory<byte> buffer) => socket.ReceiveAsync(buffer);
-
-        public ValueTask SendAsync(ReadOnlyMemory<byte> bytes) => socket.SendAllAsync(bytes);
-
-        public void EndOutput() => socket.ShutdownUnlessEnded(SocketShutdown.Send);
-
-        public void Close() => socket.ShutdownUnlessEnded(SocketShutdown.Receive);
-
-        public void Abort() => socket.Dispose();
-    }
 }
