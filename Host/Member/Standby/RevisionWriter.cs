@@ -42,6 +42,12 @@ internal sealed class RevisionWriter(StoreView start, Func<StandbyRequest, Task>
         foreach (var change in response.Events)
         {
             var main = change.Kv?.ModRevision ?? 0;
+            if (main < _firstRevision && _start is not null)
+            {
+                // The watch was opened before the snapshot that the store has.
+                continue;
+            }
+
             if (main == _firstRevision && _start is { } view)
             {
                 if (!IsIn(view, change))

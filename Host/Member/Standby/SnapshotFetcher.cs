@@ -101,20 +101,20 @@ internal sealed class SnapshotFetcher(
         }
         finally
         {
-            DeleteSnapshot();
+            Delete(path);
             _snapshotting.Release();
         }
     }
 
-    public void DeleteSnapshot()
+    public void Delete(string path)
     {
         try
         {
-            File.Delete(settings.SnapshotPath);
+            File.Delete(path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log(LogLevel.WarningLevel, $"standby: cannot delete {settings.SnapshotPath}: {failure.Message}");
+            log(LogLevel.WarningLevel, $"standby: cannot delete {path}: {failure.Message}");
         }
     }
 

@@ -10,12 +10,12 @@ namespace ActorEtcd.Host.Member.Standby;
 internal static class SourceSnapshot
 {
     /// <summary>Left free for the member's own log and checkpoints.</summary>
-    private const long SpareBytes = 128L << 20;
+    public const long SpareBytes = 128L << 20;
 
     public const long ProgressBytes = 256L << 20;
 
     /// <summary>Gigabytes of dirty pages would stall the fsyncs of this member's WAL.</summary>
-    private const int FsyncBytes = 4 << 20;
+    public const int FsyncBytes = 4 << 20;
 
     /// <summary>Long, because an ActorEtcd member reads its whole store before it sends the first byte. Keepalives detect a lost connection.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(5);

@@ -52,7 +52,7 @@ internal sealed partial class StandbyFollower
             case null or { Phase: StandbyPhase.Loading }:
                 var header = await _calls.OnSourceAsync(_snapshotClient, static source => Task.FromResult(source.Header), cancellationToken).ConfigureAwait(false);
                 await _node.SubmitAsync(new StandbyRequest.Source(header.ClusterId, (long)header.RaftTerm, (long)NewId()), cancellationToken).ConfigureAwait(false);
-                await CopyAsync(cancellationToken).ConfigureAwait(false);
+                await LoadAsync(cancellationToken).ConfigureAwait(false);
                 break;
             case { Phase: StandbyPhase.Diverged } diverged:
                 LogDivergence();
@@ -67,23 +67,30 @@ internal sealed partial class StandbyFollower
         }
     }
 
-    private async Task ContinueAsync(CancellationToken cancellationToken)
+    private async Task ContinueAsync(CancellationToken token)
     {
         var isCompared = _isJustCompared;
         _isJustCompared = false;
-        var through = _needsFragments ? _bulkClient : _watchClient;
-        if (await _calls.OnSourceAsync(through, source => WatchAsync(source, isCompared, cancellationToken), cancellationToken).ConfigureAwait(false) is not { } gap)
-        {
-            return;
-        }
+        var gap = await OnWatchClientAsync(source => WatchAsync(source, isCompared, token), token)
+            .ConfigureAwait(false);
+        await CloseGapsAsync(gap, isCompared, token).ConfigureAwait(false);
+    }
 
-        _log(LogLevel.WarningLevel, $"standby: {gap}; catching up from a snapshot");
-        var before = FollowedRevision;
-        await CopyAsync(cancellationToken).ConfigureAwait(false);
-        if (isCompared && FollowedRevision == before)
+    private async Task LoadAsync(CancellationToken token)
+    {
+        var gap = await OnWatchClientAsync(source => CopyAndWatchAsync(source, repeatedGap: null, token), token)
+            .ConfigureAwait(false);
+        await CloseGapsAsync(gap, followsCopy: true, token).ConfigureAwait(false);
+    }
+
+    private async Task CloseGapsAsync(string? gap, bool followsCopy, CancellationToken token)
+    {
+        for (; gap is not null; followsCopy = true)
         {
-            // As a failure, so that the next download waits.
-            throw new StandbyException($"{gap}, but its snapshot has nothing newer; connect to its members directly, not through a proxy");
+            _log(LogLevel.WarningLevel, $"standby: {gap}; catching up from a snapshot");
+            var repeatedGap = followsCopy ? gap : null;
+            gap = await OnWatchClientAsync(source => CopyAndWatchAsync(source, repeatedGap, token), token)
+                .ConfigureAwait(false);
         }
     }
 
@@ -100,41 +107,70 @@ internal sealed partial class StandbyFollower
         }
     }
 
-    /// <returns>Why a watch cannot continue the store's history; null if it can, or if the cluster has stopped following.</returns>
-    private async Task<string?> WatchAsync(SourceMember source, bool isCompared, CancellationToken cancellationToken)
+    private Task<string?> OnWatchClientAsync(Func<SourceMember, Task<string?>> watch, CancellationToken token)
     {
-        try
+        return _calls.OnSourceAsync(_needsFragments ? _bulkClient : _watchClient, RunAsync, token);
+
+        async Task<string?> RunAsync(SourceMember source)
         {
-            // The source may have been restored since the last watch. Repeated events are no proof that it was not: a heartbeat is the same in both histories.
-            var writer = new RevisionWriter(_node.View, request => _jobs.WriteAsync(request, cancellationToken), NewId);
-            _areHashesUseless = _areHashesUseless && isCompared;
-            return isCompared || await HasSameHashAsync(source, writer.Revision, cancellationToken).ConfigureAwait(false)
-                ? await ReadEventsAsync(source, writer, cancellationToken).ConfigureAwait(false)
-                : $"the source's hash does not confirm this cluster's history up to revision {writer.Revision}";
-        }
-        catch (GrpcCallException refusal) when (refusal.Code == StatusCode.ResourceExhausted && !_needsFragments)
-        {
-            _log(LogLevel.InfoLevel, $"standby: watching in fragments until it has caught up: {refusal.Detail}");
-            _needsFragments = true;
-            return null;
-        }
-        finally
-        {
-            _isContinuous = false;
-            Users.WatchClosed();
+            try
+            {
+                return await watch(source).ConfigureAwait(false);
+            }
+            catch (GrpcCallException refusal) when (refusal.Code == StatusCode.ResourceExhausted && !_needsFragments)
+            {
+                _log(LogLevel.InfoLevel, $"standby: watching in fragments until it has caught up: {refusal.Detail}");
+                _needsFragments = true;
+                return null;
+            }
+            finally
+            {
+                _isContinuous = false;
+                Users.WatchClosed();
+            }
         }
     }
 
-    private async Task<string?> ReadEventsAsync(SourceMember source, RevisionWriter writer, CancellationToken cancellationToken)
+    /// <returns>Why a watch cannot continue the store's history; null if it can, or if the cluster has stopped following.</returns>
+    private async Task<string?> WatchAsync(SourceMember source, bool isCompared, CancellationToken cancellationToken)
     {
-        var all = new WatchCreateRequest { Key = SourceMember.FirstKey, RangeEnd = SourceMember.FirstKey, StartRevision = writer.Revision, Fragment = _needsFragments };
+        // The source may have been restored since the last watch. Repeated events are no proof that it was not: a heartbeat is the same in both histories.
+        var writer = NewWriter(cancellationToken);
+        _areHashesUseless = _areHashesUseless && isCompared;
+        if (!isCompared && !await HasSameHashAsync(source, writer.Revision, cancellationToken).ConfigureAwait(false))
+        {
+            return $"the source's hash does not confirm this cluster's history up to revision {writer.Revision}";
+        }
+
+        var watch = await OpenWatchAsync(source, writer.Revision).ConfigureAwait(false);
+        await using var closing = watch.ConfigureAwait(false);
+        return await ReadEventsAsync(watch, writer, cancellationToken).ConfigureAwait(false);
+    }
+
+    private RevisionWriter NewWriter(CancellationToken cancellationToken)
+        => new(_node.View, request => _jobs.WriteAsync(request, cancellationToken), NewId);
+
+    private async Task<SourceWatch> OpenWatchAsync(SourceMember source, long revision)
+    {
+        var all = new WatchCreateRequest
+        {
+            Key = SourceMember.FirstKey,
+            RangeEnd = SourceMember.FirstKey,
+            StartRevision = revision,
+            Fragment = _needsFragments,
+        };
         var call = await source.WatchAsync(all).ConfigureAwait(false);
-        await using var cancelling = call.ConfigureAwait(false);
-        var cover = Users.WatchOpened();
+        return new SourceWatch(source, call, new EventSpool(_settings.SpoolPath, _settings.SpoolBytesMax), _log);
+    }
+
+    private async Task<string?> ReadEventsAsync(
+        SourceWatch watch, RevisionWriter writer, CancellationToken cancellationToken)
+    {
+        var cover = Users.WatchOpened(watch);
         while (_node.Standby is { IsFollowing: true })
         {
             // What arrives while one command is applied forms the next. Meanwhile flow control holds the source back.
-            var reading = SourceMember.ReadAsync(call);
+            var reading = watch.ReadAsync();
             if (!reading.IsCompletedSuccessfully)
             {
                 await writer.FlushAsync().ConfigureAwait(false);
@@ -150,7 +186,7 @@ internal sealed partial class StandbyFollower
                 throw new GrpcCallException(StatusCode.Unavailable, response.CancelReason is { Length: > 0 } reason ? reason : "the source cancelled the watch");
             }
 
-            if (response.Header is { ClusterId: not 0 and var clusterId } && clusterId != source.Header.ClusterId)
+            if (response.Header is { ClusterId: not 0 and var clusterId } && clusterId != watch.ClusterId)
             {
                 // A source that is detached keeps its streams open. The next connection finds the other id and diverges.
                 throw new GrpcCallException(StatusCode.Unavailable, "the source's cluster id has changed");
@@ -221,9 +257,13 @@ internal sealed partial class StandbyFollower
             async source => (source.Header, await CompactRevisionAsync(source, known).ConfigureAwait(false)),
             cancellationToken).ConfigureAwait(false);
         await RecordTermAsync(header, cancellationToken).ConfigureAwait(false);
-        if (_node.View is var view && compacted > view.CompactRevision && compacted <= view.Revision)
+
+        // A backlog can reach further back than the source's history, and be more than this cluster can hold.
+        var view = _node.View;
+        var revision = _jobs.LacksSpace ? Math.Min(compacted, view.Revision) : compacted;
+        if (revision > view.CompactRevision && revision <= view.Revision)
         {
-            await _node.SubmitAsync(new StandbyRequest.Compact(compacted), cancellationToken).ConfigureAwait(false);
+            await _node.SubmitAsync(new StandbyRequest.Compact(revision), cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -1,4 +1,5 @@
 using ActorEtcd.Alarms;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Store;
@@ -27,7 +28,60 @@ internal sealed partial class StandbyFollower
         return free >= 0;
     }
 
-    private Task<bool> CopyAsync(CancellationToken cancellationToken) => _fetcher.WithSnapshotAsync(
+    /// <summary>Copies a snapshot, and follows from it with a watch that was opened before.</summary>
+    /// <param name="repeatedGap">Why the watch after the previous copy has ended; null if there was none.</param>
+    /// <inheritdoc cref="WatchAsync" path="/returns"/>
+    private async Task<string?> CopyAndWatchAsync(SourceMember source, string? repeatedGap, CancellationToken token)
+    {
+        var watch = await OpenWatchAsync(source, source.Header.Revision).ConfigureAwait(false);
+        await using var closing = watch.ConfigureAwait(false);
+        watch.ReadAhead();
+        var before = FollowedRevision;
+        if (!await CopyAsync(watch, token).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        if (repeatedGap is not null && FollowedRevision == before)
+        {
+            // As a failure, so that the next download waits.
+            throw new StandbyException(
+                $"{repeatedGap}, but its snapshot has nothing newer; "
+                + "connect to its members directly, not through a proxy");
+        }
+
+        if (!await ContinuesCopyAsync(watch).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        _isJustCompared = false;
+        return await ReadEventsAsync(watch, NewWriter(token), token).ConfigureAwait(false);
+    }
+
+    private async Task<bool> ContinuesCopyAsync(SourceWatch watch)
+        => watch.ClusterId == _node.Standby?.SourceClusterId && await watch.IsUnbrokenAsync().ConfigureAwait(false);
+
+    // A cluster without a copy has nothing to lose by starting again. With this one, it might have to diverge.
+    private async Task RefuseOvertakenCopyAsync(SourceWatch watch, long revision, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (!await ContinuesCopyAsync(watch).ConfigureAwait(false)
+                && await IsSourceCompactedAsync(revision, cancellationToken).ConfigureAwait(false))
+            {
+                throw new StandbyException(
+                    "the watch was interrupted during the first copy, and the source has compacted beyond that copy; "
+                    + "if this repeats, let the source keep old revisions for longer");
+            }
+        }
+        catch (ClientRpcException)
+        {
+            // The source may be lost, and then this copy is all that is left.
+        }
+    }
+
+    private Task<bool> CopyAsync(SourceWatch watch, CancellationToken cancellationToken) => _fetcher.WithSnapshotAsync(
         async snapshot =>
         {
             var (database, view) = (snapshot.Database, snapshot.ViewBefore);
@@ -62,6 +116,11 @@ internal sealed partial class StandbyFollower
             foreach (var record in comparison.NewerOf(_fetcher.RecordsOf(database, "copied")))
             {
                 await copy.AddAsync(record).ConfigureAwait(false);
+            }
+
+            if (view.Standby is { Phase: StandbyPhase.Loading })
+            {
+                await RefuseOvertakenCopyAsync(watch, database.Revision, cancellationToken).ConfigureAwait(false);
             }
 
             await copy.CommitAsync(database.Revision, database.CompactRevision).ConfigureAwait(false);

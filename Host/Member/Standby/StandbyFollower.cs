@@ -70,7 +70,8 @@ internal sealed partial class StandbyFollower
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         // Left behind by a crash.
-        _fetcher.DeleteSnapshot();
+        _fetcher.Delete(_settings.SnapshotPath);
+        _fetcher.Delete(_settings.SpoolPath);
         using var following = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var polling = _jobs.RepeatAsync(Polling, PollAsync, PollInterval, isDue: null, following.Token);
         try

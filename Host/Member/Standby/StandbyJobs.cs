@@ -30,6 +30,11 @@ internal sealed class StandbyJobs(IStandbyNode node, TimeProvider time, Action<L
     /// <summary>The current failure of each job.</summary>
     private readonly ConcurrentDictionary<string, string> _failures = new();
 
+    private volatile bool _lacksSpace;
+
+    /// <summary>Whether a write is waiting for disk space or memory.</summary>
+    public bool LacksSpace => _lacksSpace;
+
     public string SourceError => _failures.GetValueOrDefault(Polling, string.Empty);
 
     public string FollowerError => string.Join("; ", _failures.Where(static job => job.Key != Polling).Select(static job => $"{job.Key}: {job.Value}").Order());
@@ -139,6 +144,7 @@ internal sealed class StandbyJobs(IStandbyNode node, TimeProvider time, Action<L
                 catch (EtcdException refusal) when (refusal.Error is not (EtcdError.StandbyConflict or EtcdError.RequestTooLarge or EtcdError.Stopped))
                 {
                     Failed(Writing, refusal);
+                    _lacksSpace = refusal.Error == EtcdError.NoSpace;
                     await time.PauseAsync(RetryInterval, cancellationToken).ConfigureAwait(false);
                 }
             }
@@ -146,6 +152,7 @@ internal sealed class StandbyJobs(IStandbyNode node, TimeProvider time, Action<L
         finally
         {
             _failures.TryRemove(Writing, out _);
+            _lacksSpace = false;
         }
     }
 

@@ -13,6 +13,11 @@ internal sealed class StandbySettings
     /// <summary>Where a snapshot of the source is kept while it is read.</summary>
     public required string SnapshotPath { get; init; }
 
+    /// <summary>Where the source's events wait for a download.</summary>
+    public string SpoolPath => Path.ChangeExtension(SnapshotPath, "events.tmp");
+
+    public long SpoolBytesMax { get; init; } = 4L << 30;
+
     public ClientTls? Tls { get; init; }
 
     /// <summary>Whether <see cref="Tls"/> has a client certificate, whose name the source may take for a user.</summary>

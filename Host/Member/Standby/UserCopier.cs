@@ -33,6 +33,7 @@ internal sealed class UserCopier(
 
     /// <summary>That of the open watch; null without one.</summary>
     private volatile UsersCover? _cover;
+    private volatile SourceWatch? _watch;
     private long _usersPolledAt = time.GetTimestamp();
     private long _usersCopiedAt = time.GetTimestamp();
     private volatile bool _hidesPasswordChanges;
@@ -46,9 +47,13 @@ internal sealed class UserCopier(
 
     private bool AreUsersFrozen => node.Standby is { Phase: StandbyPhase.Promoting };
 
-    public UsersCover WatchOpened() => _cover = new UsersCover(time);
+    public UsersCover WatchOpened(SourceWatch watch)
+    {
+        _watch = watch;
+        return _cover = new UsersCover(time);
+    }
 
-    public void WatchClosed() => _cover = null;
+    public void WatchClosed() => (_cover, _watch) = (null, null);
 
     /// <summary>Gives the cluster the source's users, roles, auth setting and auth revision, unless a promotion has begun.</summary>
     /// <param name="fromSnapshot">Fetch a snapshot even if no change is visible.</param>
@@ -101,6 +106,7 @@ internal sealed class UserCopier(
         long? askedAt = null;
         while (!cover.Admits(revision, receivedAt))
         {
+            _watch?.ReadAhead();
             await writer.FlushAsync().ConfigureAwait(false);
             if (node.Standby is not { IsFollowing: true })
             {
@@ -181,12 +187,20 @@ internal sealed class UserCopier(
         cancellationToken);
 
     /// <returns>The revision of the snapshot whose users are in force; null if a promotion has prevented that.</returns>
-    private Task<long?> CopyUsersAsync(CancellationToken cancellationToken) => snapshots.WithSnapshotAsync<long?>(
+    private Task<long?> CopyUsersAsync(CancellationToken token) => CopyUsersAsync(_watch, token);
+
+    /// <param name="watch">The watch that was open before the snapshot was requested.</param>
+    private Task<long?> CopyUsersAsync(SourceWatch? watch, CancellationToken cancellationToken)
+        => snapshots.WithSnapshotAsync<long?>(
         async snapshot =>
         {
             // A restored source may have users again that were deleted since.
             var comparison = await snapshots.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
-            if ((comparison.DifferentRevision is { } different ? DiffersAt(different) : DoubtOf(snapshot, comparison)) is not { } reason)
+            var different = comparison.DifferentRevision;
+            var reason = different is null ? DoubtOf(snapshot, comparison) : DiffersAt(different.Value);
+            var showsRestore = different is not null || snapshot.Database.BumpedRevision > snapshot.ViewBefore.Revision;
+            if (reason is null
+                || (!showsRestore && watch is not null && await watch.IsUnbrokenAsync().ConfigureAwait(false)))
             {
                 return await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false) ? snapshot.Database.Revision : null;
             }

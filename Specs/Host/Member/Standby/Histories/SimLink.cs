@@ -75,8 +75,14 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
         public Task<TResponse> CallAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, TimeSpan timeout)
             => RoundTripAsync(() => (TResponse)Serve(request!));
 
-        public Task<ISourceStream<TResponse>> OpenAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, bool isDuplex, TimeSpan? timeout)
-            => RoundTripAsync(() => (ISourceStream<TResponse>)(request is Rpc.WatchRequest watch ? (object)Watch(watch.CreateRequest) : Download()));
+        public async Task<ISourceStream<TResponse>> OpenAsync<TRequest, TResponse>(
+            GrpcMethod<TRequest, TResponse> method, TRequest request, bool isDuplex, TimeSpan? timeout)
+        {
+            var stream = await RoundTripAsync(
+                () => request is Rpc.WatchRequest watch ? (object)Watch(watch.CreateRequest) : Download());
+            world.OpenStreams.Add(stream);
+            return (ISourceStream<TResponse>)stream;
+        }
 
         private static Mvcc.Event EventOf(StoreRecord record)
         {
@@ -94,8 +100,15 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
             }
         }
 
-        private async Task TransferAsync()
+        private void Close(object stream) => world.OpenStreams.Remove(stream);
+
+        private async Task TransferAsync(bool isLast)
         {
+            if (isLast && world.DownloadTime > TimeSpan.Zero)
+            {
+                await world.Clock.PauseAsync(world.DownloadTime, cancellationToken);
+            }
+
             while (world.AreDownloadsStalled)
             {
                 await world.Clock.PauseAsync(TimeSpan.FromSeconds(1), cancellationToken);
@@ -204,6 +217,11 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
                     throw new GrpcCallException(StatusCode.Canceled, "cancelled by the client");
                 }
 
+                if (world.AreWatchesCut)
+                {
+                    throw new GrpcCallException(StatusCode.Unavailable, "stream reset");
+                }
+
                 if (watch.IsStalled || watch.Next > view.Revision)
                 {
                     await Source.Changed.WaitAsync(cancellationToken);
@@ -217,7 +235,8 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
 
                 var last = Math.Min(view.Revision, watch.Next + world.Random.Next(6));
                 var response = new Rpc.WatchResponse { Events = { view.Events(watch.Next, last).Where(Source.Keeps).Select(EventOf) } };
-                if (watch.Next > member.Cluster.View.Revision && response.Events.Any(change => change.Kv.ModRevision == watch.Next)
+                var isNeeded = watch.Next > Math.Max(watch.First, member.Cluster.View.Revision);
+                if (isNeeded && response.Events.Any(change => change.Kv.ModRevision == watch.Next)
                     && !view.Events(watch.Next, watch.Next).All(Source.Keeps))
                 {
                     member.Cluster.Mislead(watch.Next);
@@ -235,16 +254,22 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
         {
             public async Task<(bool HasValue, Rpc.SnapshotResponse Value)> TryReadAsync()
             {
-                await connection.TransferAsync();
+                await connection.TransferAsync(isLast: parts.Count == 0);
                 return parts.TryDequeue(out var part) ? (true, new Rpc.SnapshotResponse { Blob = ByteString.CopyFrom(part) }) : (false, new Rpc.SnapshotResponse());
             }
 
-            public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+            public ValueTask DisposeAsync()
+            {
+                connection.Close(this);
+                return ValueTask.CompletedTask;
+            }
         }
 
         private sealed class Events(Connection connection, long first) : ISourceStream<Rpc.WatchResponse>
         {
             private bool _isCreated;
+
+            public long First { get; } = first;
 
             public long Next { get; set; } = first;
 
@@ -262,6 +287,7 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
             public ValueTask DisposeAsync()
             {
                 IsDisposed = true;
+                connection.Close(this);
                 return ValueTask.CompletedTask;
             }
         }

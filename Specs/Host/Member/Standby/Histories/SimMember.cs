@@ -20,7 +20,13 @@ internal sealed class SimMember
     public SimMember(StandbyHistory world, SimStandby cluster)
     {
         (_world, Cluster, StartedAt, _lag) = (world, cluster, world.Clock.Now, new LagTracker(world.Clock));
-        var settings = new StandbySettings { Endpoints = [], SnapshotPath = world.NewPath(), CheckInterval = TimeSpan.FromSeconds(5) };
+        var settings = new StandbySettings
+        {
+            Endpoints = [],
+            SnapshotPath = world.NewPath(),
+            SpoolBytesMax = StandbyHistory.SpoolBytesMax,
+            CheckInterval = TimeSpan.FromSeconds(5),
+        };
         Follower = new StandbyFollower(NodeFor(null), settings, new SimLink(world, this), _ => new SimLink(world, this), _lag, world.Clock, Log);
         Running = Follower.RunAsync(_killed.Token);
     }

@@ -125,6 +125,17 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
         Beat();
     }
 
+    /// <summary>The newest key is then one that will soon be deleted, as an event of Kubernetes is.</summary>
+    public void ReplaceEvent()
+    {
+        foreach (var key in Now.Keys.Keys.Where(static key => key.StartsWith("event", StringComparison.Ordinal)))
+        {
+            Write(AppliedStore.Delete(key), Now.Keys.Remove(key), Now.Ttls);
+        }
+
+        Put($"event{_values}", lease: 0);
+    }
+
     public void Compact() => Compact(Math.Max(1, Now.Revision - world.Random.Next(4)));
 
     public void Compact(long revision) => Write(new CompactionRequest(revision), Now.Keys, Now.Ttls);

@@ -23,6 +23,12 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
 
     public bool IsCutOff { get; set; }
 
+    /// <summary>Whether it meets no outage, so that only its own delays can make it miss a revision.</summary>
+    public bool HasNoOutage { get; set; }
+
+    /// <summary>It refuses further revisions while it keeps more old ones, as beyond its memory quota.</summary>
+    public long HistoryMax { get; init; } = long.MaxValue;
+
     /// <summary>The error with which the source refuses this cluster's login; null if it does not.</summary>
     public string? LoginRefusal { get; set; }
 
@@ -135,6 +141,11 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
 
     public EtcdError Execute(StandbyRequest request, SimOperator? caller)
     {
+        if (request is StandbyRequest.Append && View.Revision - View.CompactRevision > HistoryMax)
+        {
+            return EtcdError.NoSpace;
+        }
+
         var (phase, revision) = (Phase, View.Revision);
         var keys = request is StandbyRequest.Append or StandbyRequest.Commit or StandbyRequest.ForcePromotion ? Truth.KeysOf(View) : null;
         var error = Append(request);
@@ -154,7 +165,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         {
             MayLackRecord = true;
             var hasCause = world.Source.Restores > 0 || WasMisled || source.ClusterId != ClusterId
-                || world.Excuses(_sawAmbiguousGap, Exemption.AmbiguousGap);
+                || world.Excuses(_sawAmbiguousGap && !HasNoOutage, Exemption.AmbiguousGap);
             world.Require(hasCause, "diverged without a cause", $"{Name}: {View.Standby!.Divergence}");
         }
 

@@ -20,6 +20,7 @@ internal sealed partial class StandbyHistory
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private readonly Dictionary<string, List<Truth>> _states = [];
     private readonly List<Task> _commands = [];
+    private readonly bool _isScript;
     private Faults _faults;
     private int _files;
     private TimeSpan _tokensExpiredAt;
@@ -36,7 +37,7 @@ internal sealed partial class StandbyHistory
     /// <summary>For a script, which brings its own faults.</summary>
     public StandbyHistory(bool isOldEtcd, string directory)
     {
-        (Random, _directory) = (new Random(0), directory);
+        (Random, _directory, _isScript) = (new Random(0), directory, true);
         Source = new SimSource(this) { IsOld = isOldEtcd, MemberVersion = isOldEtcd ? "3.4.23" : "3.7.1" };
         Remember(Truth.Empty);
     }
@@ -157,6 +158,9 @@ internal sealed partial class StandbyHistory
             member.Kill();
         }
 
+        Clock.Run(TimeSpan.FromSeconds(1));
+        Require(!HasFiles, "file outlives its member", string.Join(' ', Directory.GetFiles(_directory)));
+        Require(OpenStreams.Count == 0, "stream outlives its member", string.Join(' ', OpenStreams));
         _commands.ForEach(command => Require(command.IsCompletedSuccessfully, "command hangs or crashes", $"{command.Exception}"));
     }
 
@@ -422,12 +426,19 @@ internal sealed partial class StandbyHistory
         var downloads = Standbys.Select(static standby => standby.Downloads).ToArray();
         Clock.Run(TimeSpan.FromSeconds(21));
         Require(Standbys.Zip(downloads).All(static pair => pair.First.Downloads <= pair.Second + 2), "idle source is downloaded repeatedly", string.Empty);
+        Require(Clock.RunUntil(() => !HasFiles, SettleTimeout), "idle standby keeps a file", string.Empty);
         RestartAtIdleSource();
+        if (!_isScript && !Source.IsFenced && Random.Next(4) == 0)
+        {
+            JoinBusySource(changesUsers: Random.Next(2) == 0);
+        }
+
         var candidate = Standbys[0];
         if (isSettled && candidate.Phase == StandbyPhase.Following && !Standbys.Exists(static standby => standby.View.Standby is { IsActive: false, IsDetached: false }))
         {
             Write(Random.Next(6));
-            var error = Random.Next(3) == 0 ? ForceDuringDownload(candidate) : Await(new SimOperator(this, Pick(candidate.Members)).PromoteAsync());
+            var error = !_isScript && Random.Next(3) == 0 ? ForceDuringDownload(candidate)
+                : Await(new SimOperator(this, Pick(candidate.Members)).PromoteAsync());
             Require(error is null && candidate.Phase == StandbyPhase.Promoted, "promotion is refused without a cause", $"{error}");
             candidate.Restart(isWhole: true);
             Clock.Run(TimeSpan.FromSeconds(1));

@@ -31,6 +31,30 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
     public Task Promotion_after_an_undone_change_of_users_at_an_old_etcd_keeps_the_users()
         => CheckAsync(isOldEtcd: true, static run => run.PromoteAfterUndoneUserChange(), Exemption.UndoneUserChange);
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public Task First_copy_that_outlasts_the_compaction_interval_is_followed(bool isOldEtcd, bool changesUsers)
+        => CheckAsync(isOldEtcd, run => run.CopyBusySource(changesUsers));
+
+    [Fact]
+    public Task Copy_of_users_that_outlasts_the_compaction_interval_leaves_no_gap()
+        => CheckAsync(isOldEtcd: false, static run => run.ChangeUsersOfBusySource());
+
+    [Fact]
+    public Task First_copy_that_has_lost_its_watch_and_is_overtaken_starts_again()
+        => CheckAsync(isOldEtcd: false, static run => run.LoseWatchDuringFirstCopy());
+
+    [Fact]
+    public Task Backlog_beyond_the_memory_quota_is_compacted_on_the_way()
+        => CheckAsync(isOldEtcd: false, static run => run.CopyBusySource(changesUsers: true, historyMax: 30));
+
+    [Fact]
+    public Task Events_that_wait_for_long_take_bounded_space()
+        => CheckAsync(isOldEtcd: false, static run => run.RefuseLoginAtBusySource(), Exemption.AmbiguousGap);
+
     [Fact]
     public Task Standby_copies_the_record_of_auth_files_with_the_users()
         => CheckAsync(isOldEtcd: false, static run => run.DeclareUsersAtSource());
