@@ -1,4 +1,5 @@
-using System.Net.Sockets;
+using System.Net;
+using ActorEtcd.Host.Client.Dialing;
 
 namespace ActorEtcd.Host.ServiceDiscovery;
 
@@ -14,8 +15,8 @@ internal sealed record ListenerProbe(Func<EndpointRecord, Task<bool>> AcceptsAsy
         try
         {
             using var timeout = new CancellationTokenSource(ConnectTimeout);
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await socket.ConnectAsync(address.Host.Trim('[', ']'), address.Port, timeout.Token).ConfigureAwait(false);
+            var target = new DnsEndPoint(address.Host.Trim('[', ']'), address.Port);
+            using var socket = await Dialer.ConnectAsync(target, timeout.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

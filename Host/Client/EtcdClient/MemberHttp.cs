@@ -1,6 +1,5 @@
 using System.Net;
-using System.Net.Sockets;
-using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Dialing;
 
 namespace ActorEtcd.Host.Client.EtcdClient;
 
@@ -23,24 +22,9 @@ internal static class MemberHttp
             UseProxy = false,
             AllowAutoRedirect = false,
             ConnectTimeout = dialTimeout > TimeSpan.Zero ? dialTimeout : Timeout.InfiniteTimeSpan,
-            ConnectCallback = address is null ? null : (_, cancellation) => ConnectAsync(address, cancellation),
+            ConnectCallback = (context, cancellation) => Dialer.OpenAsync(address ?? context.DnsEndPoint, cancellation),
         };
         tls?.ConnectFor(handler);
         return handler;
-    }
-
-    public static async ValueTask<Stream> ConnectAsync(EndPoint address, CancellationToken cancellation)
-    {
-        var socket = GrpcChannel.SocketFor(address);
-        try
-        {
-            await socket.ConnectAsync(address, cancellation).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
     }
 }

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.Tls;
 
@@ -48,11 +49,11 @@ internal sealed class GrpcChannel : IAsyncDisposable
         options ??= GrpcChannelOptions.Default;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(options.ConnectTimeout);
-        Socket socket = SocketFor(address);
+        Socket? socket = null;
         ClientConnection? connection = null;
         try
         {
-            await socket.ConnectAsync(address, timeout.Token).ConfigureAwait(false);
+            socket = await Dialer.ConnectAsync(address, timeout.Token).ConfigureAwait(false);
             SslStream? tls = options.Tls == null
                 ? null
                 : await ClientHandshake.MakeAsync(new NetworkStream(socket, ownsSocket: false), options.Tls, timeout.Token).ConfigureAwait(false);
@@ -64,7 +65,7 @@ internal sealed class GrpcChannel : IAsyncDisposable
             or AuthenticationException or IOException)
         {
             connection?.Dispose();
-            socket.Dispose();
+            socket?.Dispose();
             cancellationToken.ThrowIfCancellationRequested();
             string why = failure is OperationCanceledException ? "timed out" : TlsFailure.KnownTextOf(failure) ?? failure.Message;
             throw new GrpcCallException(StatusCode.Unavailable, $"cannot connect to {authority}: {why}", failure);
@@ -74,15 +75,22 @@ internal sealed class GrpcChannel : IAsyncDisposable
     /// <summary>Connects on the caller's thread, for <see cref="Unary"/> alone. Fails with Unavailable.</summary>
     public static GrpcChannel Connect(EndPoint address, string authority, GrpcChannelOptions options)
     {
-        Socket socket = SocketFor(address);
+        Socket? socket = null;
 
         // A loopback connect returns immediately. Elsewhere, only closing the socket can time it out.
         bool isNear = address is IPEndPoint ip && IPAddress.IsLoopback(ip.Address);
         using var limit = new CancellationTokenSource(isNear ? Timeout.InfiniteTimeSpan : options.ConnectTimeout);
-        using var closing = limit.Token.Register(socket.Dispose);
         try
         {
-            socket.Connect(address);
+            // A single address needs no other thread, whose start would delay a short command.
+            socket = address is DnsEndPoint
+                ? Dialer.ConnectAsync(address, limit.Token).GetAwaiter().GetResult()
+                : Dialer.SocketFor(address);
+            using var closing = limit.Token.Register(socket.Dispose);
+            if (address is not DnsEndPoint)
+            {
+                socket.Connect(address);
+            }
 
             // The kernel also accepts connections for a frozen server. To a socket, zero means no limit.
             socket.ReceiveTimeout = options.ConnectTimeout == Timeout.InfiniteTimeSpan
@@ -96,9 +104,9 @@ internal sealed class GrpcChannel : IAsyncDisposable
             return new GrpcChannel(connection);
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException or AuthenticationException
-            or IOException)
+            or IOException or OperationCanceledException)
         {
-            socket.Dispose();
+            socket?.Dispose();
             bool hasTimedOut = limit.IsCancellationRequested || ClientConnection.IsTimeout(failure);
             string why = hasTimedOut ? "timed out" : TlsFailure.KnownTextOf(failure) ?? failure.Message;
             throw new GrpcCallException(StatusCode.Unavailable, $"cannot connect to {authority}: {why}", failure);
@@ -162,8 +170,4 @@ internal sealed class GrpcChannel : IAsyncDisposable
         _connection.Dispose();
         return ValueTask.CompletedTask;
     }
-
-    public static Socket SocketFor(EndPoint address) => address is UnixDomainSocketEndPoint
-        ? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
-        : new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 }

@@ -1,6 +1,6 @@
 using System.Net.Http;
 using System.Net.Security;
-using System.Net.Sockets;
+using ActorEtcd.Host.Client.Dialing;
 
 namespace ActorEtcd.Host.Client.Tls;
 
@@ -11,7 +11,7 @@ internal static class HttpTls
     /// <param name="optionsFor">Called for each connection with the target host.</param>
     public static void Use(SocketsHttpHandler handler, Func<string, SslClientAuthenticationOptions> optionsFor)
     {
-        var connect = handler.ConnectCallback ?? ConnectAsync;
+        var connect = handler.ConnectCallback ?? Dialer.OpenAsync;
         handler.ConnectCallback = async (context, cancellation) =>
         {
             var connection = await connect(context, cancellation);
@@ -22,20 +22,5 @@ internal static class HttpTls
 
             return await ClientHandshake.MakeAsync(connection, optionsFor(context.DnsEndPoint.Host), cancellation);
         };
-    }
-
-    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellation);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
     }
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Members;
 
@@ -129,31 +130,19 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
         return json.RootElement.ValueKind == JsonValueKind.Object && json.RootElement.TryGetProperty(name, out var field) ? field.ToString() : string.Empty;
     }
 
-    private async ValueTask<Stream> ConnectFromSourceAsync(DnsEndPoint target, CancellationToken cancellation)
+    private Socket SocketFromSource(EndPoint address)
     {
-        SocketException failure = new((int)SocketError.HostNotFound);
-        foreach (var address in await Dns.GetHostAddressesAsync(target.Host.Trim('[', ']'), cancellation).ConfigureAwait(false))
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
         {
-            var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            try
-            {
-                PeerLink.BindSource(socket, source);
-                await socket.ConnectAsync(address, target.Port, cancellation).ConfigureAwait(false);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch (SocketException refusal)
-            {
-                socket.Dispose();
-                failure = refusal;
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
+            PeerLink.BindSource(socket, source);
+            return socket;
         }
-
-        throw failure;
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     private HttpClient ClientFor(PeerUrl peer, TimeSpan within)
@@ -167,7 +156,9 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
 
         if (socketFile is null && source is not null)
         {
-            handler.ConnectCallback = (context, cancellation) => ConnectFromSourceAsync(context.DnsEndPoint, cancellation);
+            handler.ConnectCallback = async (context, cancellation) => new NetworkStream(
+                await Dialer.ConnectAsync(context.DnsEndPoint, SocketFromSource, cancellation).ConfigureAwait(false),
+                ownsSocket: true);
         }
 
         var address = new UriBuilder(peer.IsTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp, peer.Host, peer.SocketPath is null ? peer.Port : -1).Uri;

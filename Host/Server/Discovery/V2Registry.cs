@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Server.Discovery;
@@ -22,7 +23,12 @@ internal sealed class V2Registry : IRegistry
     public V2Registry(string url, string? proxy)
     {
         _directory = UriOf(url, "--discovery").ToString().TrimEnd('/');
-        var handler = new SocketsHttpHandler { ConnectTimeout = ConnectTimeout, UseProxy = proxy is not null };
+        var handler = new SocketsHttpHandler
+        {
+            ConnectCallback = Dialer.OpenAsync,
+            ConnectTimeout = ConnectTimeout,
+            UseProxy = proxy is not null,
+        };
         if (proxy is not null)
         {
             handler.Proxy = new WebProxy(UriOf(proxy.Contains("://", StringComparison.Ordinal) ? proxy : "http://" + proxy, "--discovery-proxy"));

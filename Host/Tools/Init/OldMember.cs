@@ -1,6 +1,8 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 
@@ -80,11 +82,10 @@ internal sealed class OldMember(MemberFolder folder, TextWriter notes)
         };
         var options = new TlsClientContext(files, skipsVerification: false).OptionsFor(url.IdnHost);
         using var deadline = new CancellationTokenSource(HandshakeTimeout);
-        using var connection = new TcpClient();
         try
         {
-            await connection.ConnectAsync(url.IdnHost, url.Port, deadline.Token);
-            await using var tls = await ClientHandshake.MakeAsync(connection.GetStream(), options, deadline.Token);
+            await using var connection = await Dialer.OpenAsync(new DnsEndPoint(url.IdnHost, url.Port), deadline.Token);
+            await using var tls = await ClientHandshake.MakeAsync(connection, options, deadline.Token);
             return CertificateFile.Of((X509Certificate2)tls.RemoteCertificate!, url.OriginalString);
         }
         catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException

@@ -1,5 +1,7 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Client.Tls;
@@ -60,19 +62,19 @@ internal sealed class GatewayEndpoints(string domain, string serviceName, Action
         options.ApplicationProtocols = null;
         try
         {
-            using var client = new TcpClient();
-            if (!client.ConnectAsync(record.Target, record.Port).Wait(DialTimeout))
-            {
-                throw new IOException("connection timed out");
-            }
-
+            using var limit = new CancellationTokenSource(DialTimeout);
+            var target = new DnsEndPoint(record.Target, record.Port);
+            using var client = Dialer.ConnectAsync(target, limit.Token).GetAwaiter().GetResult();
             client.ReceiveTimeout = client.SendTimeout = (int)DialTimeout.TotalMilliseconds;
-            ClientHandshake.Make(client.GetStream(), options).Dispose();
+            ClientHandshake.Make(new NetworkStream(client), options).Dispose();
             return true;
         }
-        catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or AggregateException)
+        catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException
+            or OperationCanceledException)
         {
-            warn($"ignoring discovered endpoint {record.Target}:{record.Port}: {failure.GetBaseException().Message}");
+            var reason = failure is OperationCanceledException ? "connection timed out"
+                : failure.GetBaseException().Message;
+            warn($"ignoring discovered endpoint {record.Target}:{record.Port}: {reason}");
             return false;
         }
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
@@ -141,7 +142,7 @@ internal sealed class ProxyServer : IAsyncDisposable
     {
         var handler = MemberHttp.HandlerOf(tls: null, dialTimeout: _proxy.DialTimeout);
         handler.ConnectCallback = async (context, cancellation) => new TimeLimitedStream(
-            await MemberHttp.ConnectAsync(context.DnsEndPoint, cancellation), _proxy.ReadTimeout, _proxy.WriteTimeout);
+            await Dialer.OpenAsync(context.DnsEndPoint, cancellation), _proxy.ReadTimeout, _proxy.WriteTimeout);
         if (_tls is { } tls)
         {
             HttpTls.Use(handler, host => tls.OptionsFor(host));

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Member.Transport;
@@ -169,18 +170,15 @@ internal sealed class TcpGateway : IAsyncDisposable
 
     private async Task<Socket?> TryConnectAsync(Remote remote)
     {
-        Socket? socket = null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, remote.Removed.Token);
         limit.CancelAfter(ConnectTimeout);
         try
         {
-            socket = _newSocket();
-            await socket.ConnectAsync(remote.Record.Target, remote.Record.Port, limit.Token);
-            return socket;
+            var target = new DnsEndPoint(remote.Record.Target, remote.Record.Port);
+            return await Dialer.ConnectAsync(target, _ => _newSocket(), limit.Token);
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException)
         {
-            socket?.Dispose();
             if (ConnectFailure.IsLocal(failure))
             {
                 _log.Write(LogSeverity.Warn, Caller, "failed to open a connection", ("address", remote.ToString()), ("error", failure.Message));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Tools.CommandLine;
 
@@ -13,7 +14,7 @@ internal static class ServerMemory
     public static async Task<double> ReadAsync(CtlContext context, ClientEndpoint endpoint)
     {
         bool isSecure = endpoint.IsSecure ?? false;
-        using var handler = new SocketsHttpHandler();
+        using var handler = new SocketsHttpHandler { ConnectCallback = Dialer.OpenAsync };
         if (isSecure && ClientFlags.OptionsOf(context).Tls is { } tls)
         {
             tls.ConnectFor(handler);

@@ -1,0 +1,74 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace ActorEtcd.Host.Client.Dialing;
+
+/// <summary>The staggered connection attempts of RFC 8305, "Happy Eyeballs".</summary>
+internal static class AddressRace
+{
+    /// <summary>The next attempt starts after this time, or as soon as one fails.</summary>
+    public static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Gives the first connection, and ends all other attempts. If all fail, it fails as the last.</summary>
+    public static async Task<T> RunAsync<T>(
+        IEnumerable<IPAddress> addresses,
+        Func<IPAddress, CancellationToken, Task<T>> connect,
+        TimeProvider time,
+        CancellationToken cancellation)
+        where T : IDisposable
+    {
+        var waiting = new Queue<IPAddress>(AlternateFamilies(addresses));
+        if (waiting.Count == 0)
+        {
+            throw new SocketException((int)SocketError.AddressFamilyNotSupported);
+        }
+
+        using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        List<Task<T>> running = [];
+        try
+        {
+            while (true)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                var delay = Task.Delay(waiting.Count > 1 ? AttemptDelay : Timeout.InfiniteTimeSpan, time, race.Token);
+                if (waiting.TryDequeue(out var address))
+                {
+                    running.Add(connect(address, race.Token));
+                }
+
+                var ended = await Task.WhenAny(running.Append<Task>(delay)).ConfigureAwait(false);
+                if (ended is Task<T> attempt && running.Remove(attempt))
+                {
+                    if (attempt.IsCompletedSuccessfully || running.Count + waiting.Count == 0)
+                    {
+                        return await attempt.ConfigureAwait(false);
+                    }
+
+                    _ = DiscardAsync(attempt);
+                }
+            }
+        }
+        finally
+        {
+            race.Cancel();
+            running.ForEach(static loser => _ = DiscardAsync(loser));
+        }
+    }
+
+    // If a firewall drops one family, its addresses delay the other by only one attempt.
+    private static IEnumerable<IPAddress> AlternateFamilies(IEnumerable<IPAddress> addresses) => addresses
+        .GroupBy(static address => address.AddressFamily)
+        .SelectMany(static family => family.Index())
+        .OrderBy(static ranked => ranked.Index)
+        .Select(static ranked => ranked.Item);
+
+    private static async Task DiscardAsync<T>(Task<T> attempt)
+        where T : IDisposable
+    {
+        await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (attempt.IsCompletedSuccessfully)
+        {
+            (await attempt.ConfigureAwait(false)).Dispose();
+        }
+    }
+}
