@@ -95,9 +95,14 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
                 Step();
             }
 
+            Checkpoint();
             Scrub();
             Retrying(Drain);
             Checkpoint();
+
+            // A peer can fetch this checkpoint; the growing segment is sent from memory. No other file is left.
+            var fromDisk = _durable with { Segments = _durable.Segments.RemoveAll(static info => !info.IsSealed) };
+            Assert.Null(StoreCheck.FindCorrupt(_data, fromDisk));
             var named = _durable.Segments.Select(info => PathOf(info.Id));
             Assert.Equal(named.Order(StringComparer.Ordinal), DataFiles.Segments(_data).Order(StringComparer.Ordinal));
             Restart();
