@@ -24,7 +24,7 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
     {
         var seen = new SortedDictionary<string, int>(StringComparer.Ordinal);
         var first = SpecEnvironment.NextSeed();
-        var histories = SpecEnvironment.Seed is null ? SpecEnvironment.Length(brief: 60, full: 1500) : 1;
+        var histories = SpecEnvironment.Seed is null ? SpecEnvironment.Length(brief: 60, full: 600) : 1;
         for (var seed = first; seed < first + histories; seed++)
         {
             using var directory = new TempDir();
@@ -56,6 +56,8 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
     /// <param name="Revision">Null in the segment's header.</param>
     private sealed record Flip(long Segment, int Offset, byte Mask, Revision? Revision);
 
+    private sealed record Frame(int Offset, int Length, Revision Revision, bool IsTombstone);
+
     private sealed class History
     {
         private static readonly RangeRequest Everything = new() { Key = new byte[1], RangeEnd = new byte[1] };
@@ -82,7 +84,7 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
         {
             (_random, _data, _files, _seen) = (random, data, files, seen);
             _requests = new RandomRequests(random, keys: random.Next(4, 40));
-            _settings = new() { SegmentCapacity = random.Next(300, 1200), RewriteLiveRatio = random.Next(1, 6) / 10.0 };
+            _settings = new() { SegmentCapacity = random.Next(300, 1200), RewriteLiveRatio = random.Next(2, 9) / 10.0 };
             _storage = NewStorage();
             _store = new MvccStore(_storage, new AllLeases(), _settings);
             _twin = new MvccStore(new MemorySegmentStorage(), new AllLeases(), new() { SegmentCapacity = 1 << 16 });
@@ -112,17 +114,36 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
         {
             switch (_random.Next(100))
             {
-                case < 28: Put(_requests.Put()); break;
-                case < 36: Put(new PutRequest($"lasting/{_model.Revision}", "value")); break;
-                case < 52: Delete(_random.Next(4) == 0 ? new("k", _requests.Key()) : new(_requests.Key())); break;
+                case < 16: Put(_requests.Put()); break;
+                case < 36: Put(new PutRequest($"once/{_model.Revision}", new byte[_random.Next(100)])); break;
+                case < 44: Delete(_random.Next(4) == 0 ? new("k", _requests.Key()) : new(_requests.Key())); break;
+                case < 52: DeleteForGood(); break;
                 case < 58: Compact(_model.Revision - _random.Next(6)); break;
-                case < 67: Retrying(() => _store.CompactSlice(_random.Next(2) == 0 ? 3 : 1000)); break;
-                case < 78: Retrying(() => _store.RewriteSlice(_random.Next(1, 15))); break;
-                case < 79: _store.BeginDefragment(); break;
-                case < 86: Checkpoint(); break;
-                case < 93: FlipBit(); break;
-                case < 97: Scrub(); break;
+                case < 67: Retrying(() => _store.CompactSlice(_random.Next(3) == 0 ? 3 : 1000)); break;
+                case < 78: Retrying(() => _store.RewriteSlice(_random.Next(1, 30))); break;
+                case < 79 when _random.Next(3) == 0: _store.BeginDefragment(); break;
+                case < 87: CheckpointAndRestartAfterPurge(); break;
+                case < 90: FlipAnyBit(); break;
+                case < 94: FlipBitOfCompactedTombstone(); break;
+                case < 98: Scrub(); break;
                 default: Restart(); break;
+            }
+        }
+
+        // No later put of such a key would hide that it has come back.
+        private void DeleteForGood()
+        {
+            var puts = _model.Changes.FindAll(static change => change.Key.Span.StartsWith("once/"u8));
+            Delete(new(puts.Count == 0 ? "none" : puts[_random.Next(puts.Count)].Key));
+        }
+
+        // Before a later rewrite drops the put that a lost tombstone has uncovered.
+        private void CheckpointAndRestartAfterPurge()
+        {
+            Checkpoint();
+            if (_store.Purged > 0 && _random.Next(4) > 0)
+            {
+                Restart();
             }
         }
 
@@ -293,30 +314,52 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
                 : Loss.Put;
         }).DefaultIfEmpty().Max();
 
-        private void FlipBit()
+        private void FlipAnyBit()
         {
-            if (_durable.Segments.IsEmpty)
+            if (!_durable.Segments.IsEmpty)
             {
-                return;
+                var info = _durable.Segments[_random.Next(_durable.Segments.Length)];
+                FlipBit(info, _random.Next(info.Length));
             }
+        }
 
-            var info = _durable.Segments[_random.Next(_durable.Segments.Length)];
-            var offset = _random.Next(info.Length);
-            var bytes = File.ReadAllBytes(PathOf(info.Id));
-            var earlier = _flips.FindAll(flip => flip.Segment == info.Id);
-            earlier.ForEach(flip => bytes[flip.Offset] ^= flip.Mask);
-            Revision? revision = null;
-            for (var at = Segment.HeaderSize; at <= offset; at += RecordFrame.At(bytes.AsSpan(at)).Length)
+        // They are too short for a random bit to hit one often.
+        private void FlipBitOfCompactedTombstone()
+        {
+            var tombstones = _durable.Segments
+                .SelectMany(FramesOf, static (info, frame) => (Segment: info, Frame: frame))
+                .Where(found => found.Frame.IsTombstone && found.Frame.Revision.Main < _store.CompactRevision)
+                .ToArray();
+            if (tombstones.Length > 0)
             {
-                revision = RecordFrame.At(bytes.AsSpan(at)).Revision;
-                _mayMiscount |= offset < at + sizeof(int);
+                var (info, frame) = tombstones[_random.Next(tombstones.Length)];
+                FlipBit(info, frame.Offset + _random.Next(frame.Length));
             }
+        }
 
-            if (!earlier.Exists(flip => flip.Offset == offset))
+        private void FlipBit(SegmentInfo info, int offset)
+        {
+            var frame = FramesOf(info).FindLast(frame => frame.Offset <= offset);
+            _mayMiscount |= offset < frame?.Offset + sizeof(int);
+            if (!_flips.Exists(flip => flip.Segment == info.Id && flip.Offset == offset))
             {
-                _flips.Add(new Flip(info.Id, offset, (byte)(1 << _random.Next(8)), revision));
+                _flips.Add(new Flip(info.Id, offset, (byte)(1 << _random.Next(8)), frame?.Revision));
                 Toggle(_flips[^1]);
             }
+        }
+
+        private List<Frame> FramesOf(SegmentInfo info)
+        {
+            var bytes = FileBytes.ReadWhatIsThere(PathOf(info.Id), info.Length, out _);
+            _flips.FindAll(flip => flip.Segment == info.Id).ForEach(flip => bytes[flip.Offset] ^= flip.Mask);
+            List<Frame> frames = [];
+            for (var offset = Segment.HeaderSize; offset < info.Length; offset += frames[^1].Length)
+            {
+                var frame = RecordFrame.At(bytes.AsSpan(offset));
+                frames.Add(new Frame(offset, frame.Length, frame.Revision, frame.IsTombstone));
+            }
+
+            return frames;
         }
 
         private void Heal(long segment)
