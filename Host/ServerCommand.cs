@@ -155,8 +155,8 @@ internal static class ServerCommand
             await server.StopAsync();
         }
 
-        // The last line: libraries may still log while the actor system ends.
-        log.Write(LogSeverity.Info, Caller, "stopped");
+        // The last line: libraries may still log while the actor system ends. So it repeats a failure's remedy.
+        log.Write(LogSeverity.Info, Caller, "stopped", exit.Failure is { } failure ? [("reason", failure)] : []);
         return code;
     }
 

@@ -66,6 +66,7 @@ internal sealed class ServerHost(ActorSystem system, ServerOptions options, LogW
         else if (!_listening.TrySetException(failure))
         {
             log.Write(LogSeverity.Fatal, Caller, failure.Message);
+            exit.Failure = failure.Message;
             exit.TrySet(1);
         }
     }

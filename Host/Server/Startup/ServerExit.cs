@@ -18,6 +18,9 @@ public sealed class ServerExit
     /// <summary>Cancelled when an exit is requested, to abort start-up.</summary>
     public CancellationToken Token => _ending.Token;
 
+    /// <summary>Why the member has failed, if it has.</summary>
+    internal string? Failure { get; set; }
+
     public bool TrySet(int code)
     {
         var isFirst = _code.TrySetResult(code);

@@ -62,6 +62,7 @@ public sealed class CorruptionSpec
 
         await using ServerRun unaware = await ServerRun.ToEndAsync(node.Arguments());
         Assert.True(File.Exists(marker), unaware.Log);
+        Assert.Contains("--data-dir NEW_DIR", unaware.Errors[^1], StringComparison.Ordinal);
         await RefusedAsync(node, segment, "offset");
     }
 
