@@ -308,18 +308,67 @@ def secured(release):
     login('root').put('/other')
     refuses('authentication failed', Client(release.pod(0).address, trust, 'root', old).put, '/other')
 
+    password = release.node.secret('db-root')['password']
+    (release.pod(0).volumes['auth'] / 'db-root.password').write_text('\ufefflive\r\n')
+    until('the new password', lambda: Client(release.pod(1).address, trust, 'root', 'live').keys('/shop/'))
+    release.pod(0).execute(SCRIPT, 'ctl', 'user', 'list')
+    (release.pod(0).volumes['auth'] / 'db-root.password').write_text(password)
+    assert release.check('a password file changes in a running pod', 3) == members
+
     release.create_secret('db-report', {'password': 'a $(POD_NAME) "b'})
     users = {'report': {'passwordSecret': 'db-report', 'roles': ['all']}}
     release.apply(auth={**release.values['auth'], 'users': users, 'roles': {'all': [{'access': 'read', 'prefix': ''}]}})
     assert release.check('one user is added, and another is no longer declared', 3) == members
-    login('shop').put('/shop/b')
-    assert list(login('report').keys('/shop/')) == ['/shop/a', '/shop/b']
+    assert list(login('report').keys('/shop/')) == ['/shop/a']
     refuses('permission denied', login('report').put, '/shop/c')
-    release.follow('helm.md', 'Users', 1)
     refuses('authentication failed', login('shop').put, '/shop/c')
     for loop in anonymous:
         assert not loop.stop(), 'a client read without a login'
         assert any('user name is empty' in error for error in loop.errors), loop.errors
+
+
+def neighbours(release):
+    """A subchart of release 0.6.0 is upgraded and gets a sibling. Then its volume is one from another namespace."""
+    parent, old = release.work / 'parent', release.work / 'old'
+    old.mkdir()
+    run('git', '-C', PACKAGING.parents[1], 'archive', '--output', old / 'chart.tar', '1ae251df:Host/packaging/chart')
+    shutil.unpack_archive(old / 'chart.tar', old / 'chart')
+
+    def apply(chart, **names):
+        shutil.rmtree(parent, ignore_errors=True)
+        shutil.copytree(chart, parent / 'charts/actor-etcd')
+        dependencies = [{'name': 'actor-etcd', 'version': '*', 'alias': alias} for alias in names]
+        (parent / 'Chart.yaml').write_text(
+            json.dumps({'apiVersion': 'v2', 'name': 'parent', 'version': '1.0.0', 'dependencies': dependencies}))
+        (parent / 'values.yaml').write_text(json.dumps({
+            alias: {**release.values, 'fullnameOverride': name, 'replicas': int(name == NAME)}
+            for alias, name in names.items()}))
+        release.helm('upgrade', '--install', 'db', parent)
+
+    def selects(service, pod):
+        return release.node.get(f'services/{service}')['spec']['selector'].items() <= pod.metadata['labels'].items()
+
+    apply(old / 'chart', a=NAME)
+    members, old_pod = release.check('install 0.6.0 as a subchart', 1), release.pod(0)
+    apply(PACKAGING / 'chart', a=NAME)
+    assert selects(NAME, old_pod) and selects(f'{NAME}-peers', old_pod), 'the upgrade hid a running pod'
+    assert release.check('upgrade', 1) == members
+    for _ in range(2):
+        apply(PACKAGING / 'chart', a=NAME, b='other')
+    assert selects(NAME, release.pod(0)) and not selects('other', release.pod(0))
+    budgets = '/apis/policy/v1/namespaces/neighbours/poddisruptionbudgets'
+    for name, pods in {NAME: 1, 'other': 0}.items():
+        until('the budget', lambda: release.api.call('GET', f'{budgets}/{name}')['status']['currentHealthy'] == pods)
+    refuses('renaming other', apply, PACKAGING / 'chart', a=NAME, b='renamed')
+
+    file = release.pod(0).volumes['data'] / 'data/member/members'
+    release.stop()
+    own = file.read_bytes()
+    file.write_bytes(own.replace(b'.neighbours.svc', b'.production.svc'))
+    release.scale(1)
+    until('the copy to wait', lambda: not release.pod(0).is_gone and release.pod(0).has_logged('waiting for a recovery'))
+    file.write_bytes(own)
+    assert release.check('a volume of another namespace starts no server', 1) == members
 
 
 def pair(release):
@@ -404,7 +453,7 @@ def certify(release, name, authority, extensions):
 
 def main():
     scenarios = {scenario.__name__: scenario
-                 for scenario in (objects, plain, tls, disasters, backup, secured, pair, takeover)}
+                 for scenario in (objects, plain, tls, disasters, backup, secured, neighbours, pair, takeover)}
     chosen = sys.argv[1:] or ['image', *scenarios]
     assert set(chosen) <= {'image', *scenarios}, f'choose from image, {", ".join(scenarios)}'
     assert os.getpid() == 1, 'start this with run.sh'

@@ -20,6 +20,10 @@ bootstrap: true
 fullnameOverride: ""
 clusterDomain: cluster.local
 
+# In a subchart: whether the client Service selects only pods with the label actor-etcd/cluster, which tells the clusters of
+# one release apart. Pods of chart 0.6.0 lack it. "helm upgrade" detects them; with "helm template", use false until they are gone.
+selectByCluster: true
+
 # Kubernetes does not allow changes to these after the installation.
 persistence:
   # Allow for the quota (2 GiB by default), history, the WAL, and a quarantined copy of the data.
@@ -41,8 +45,11 @@ tls:
 
 auth:
   # Whether the members create root and the users and roles below, and enable auth, before they serve a client.
-  # Nothing is ever removed, and false does not disable auth again.
+  # false does not disable auth again.
   enabled: false
+  # Whether users, roles and grants that leave these values are removed from the cluster. Users and roles that were only
+  # ever made by hand stay.
+  prune: false
   # A Secret with the key "password". Pods log in with it to change the membership. If you enable auth yourself, they
   # need it too, unless their client certificate has the common name root.
   rootPasswordSecret: ""

@@ -6,6 +6,7 @@
 #   member.sh stop                 the preStop hook: removes members after a scale-down, or waits until the stop is safe
 #   member.sh recover FLAG...      for operators: runs 'actor-etcd recover' to give this pod the data of a new cluster
 #   member.sh restore ARGUMENT...  the same with a command of etcdutl
+#   member.sh ctl ARGUMENT...      for operators: runs etcdctl with root's current password
 #
 # Empty volumes and silent peers look the same in a new cluster and in one that has lost volumes. So the right to create the cluster
 # comes from Kubernetes: it belongs to the one request that creates the ConfigMap STATEFULSET-bootstrapped.
@@ -43,6 +44,12 @@ has_data() {
   [ -e "$data/member" ] && [ -n "$(find "$data/member/" -type f ! -name LOCK ! -name "${permit##*/}" -print -quit)" ]
 }
 
+# Whether the volume is a copy from another namespace. Its server would take the original's members for its peers.
+has_foreign_data() {
+  grep -qasF "://$POD_NAME.$STATEFULSET-peers." "$data/member/members" &&
+    ! grep -qaF "://$POD_NAME.$STATEFULSET-peers.$POD_NAMESPACE.svc." "$data/member/members"
+}
+
 # Calls the Kubernetes API and sets $status and $body. The status is 000 without a response.
 api() {
   local host=$KUBERNETES_SERVICE_HOST response
@@ -67,8 +74,19 @@ record_bootstrap() {
       \"data\": {\"note\": \"While this ConfigMap exists, the pods of $STATEFULSET do not create an empty cluster.\"}}"
 }
 
+# Reads the password as the server does. The pod's variable is as old as the container, and may end with a line break.
+read_password() {
+  local password
+  [ -r "${ROOT_PASSWORD_FILE:-}" ] || return 0
+  password=$(< "$ROOT_PASSWORD_FILE")
+  password=${password#$'\xef\xbb\xbf'}
+  while [[ $password = *[$'\r\n'] ]]; do password=${password%?}; done
+  [ -z "$password" ] || export ETCDCTL_PASSWORD=$password
+}
+
 # Calls the cluster through its Service, which selects only ready members.
 ctl() {
+  read_password
   ETCDCTL_ENDPOINTS=$SERVICE_URL etcdctl --dial-timeout=3s --command-timeout=5s "$@"
 }
 
@@ -179,6 +197,13 @@ start() {
   fi
 
   rm -f "$permit"
+  while has_foreign_data; do
+    log "waiting for a recovery: this volume has a member of a cluster in another namespace." \
+      "See 'A copy in another namespace' in docs/operating/helm.md"
+    sleep 2 &
+    wait $!
+  done
+
   if [ -e "$volume/force-new-cluster" ]; then
     rm "$volume/force-new-cluster"
     sync "$volume"
@@ -288,6 +313,6 @@ create_data() {
 }
 
 case ${1:-} in
-  init | start | stop | recover | restore) "$@" ;;
-  *) fail "usage: member.sh init | start FLAG... | stop | recover FLAG... | restore ETCDUTL_ARGUMENT..." ;;
+  init | start | stop | recover | restore | ctl) "$@" ;;
+  *) fail "usage: member.sh init | start FLAG... | stop | recover FLAG... | restore ETCDUTL_ARGUMENT... | ctl ARGUMENT..." ;;
 esac

@@ -6,7 +6,9 @@
   {{- with $user.passwordSecret }}{{ $_ := set $entry "passwordFile" (print . ".password") }}{{ end -}}
   {{- $_ := set $users $name $entry -}}
 {{- end -}}
-{{- dict "users" $users "roles" .Values.auth.roles | toJson -}}
+{{- $file := dict "users" $users "roles" .Values.auth.roles -}}
+{{- if .Values.auth.prune }}{{ $_ := set $file "prune" true }}{{ end -}}
+{{- toJson $file -}}
 {{- end -}}
 
 {{/* The names of the Secrets with passwords, as a JSON array. */}}
@@ -17,8 +19,9 @@
 {{- end -}}
 
 {{/*
-Members apply the users when they start, so a change must restart them. The Secrets' versions stand for the passwords,
-because a checksum would let everyone who can read a pod test guesses.
+Members read the file only when they start, so a change must restart them. A restart for a changed Secret lets Helm wait
+for the new password, and renews ETCDCTL_PASSWORD. The Secrets' versions stand for the passwords, because a checksum
+would let everyone who can read a pod test guesses.
 */}}
 {{- define "actor-etcd.authAnnotations" -}}
 {{- if .Values.auth.enabled -}}
@@ -47,8 +50,8 @@ projected:
 
 {{- define "actor-etcd.validateAuth" -}}
 {{- $auth := .Values.auth -}}
-{{- if and (not $auth.enabled) (or $auth.users $auth.roles) -}}
-  {{- fail "auth.users and auth.roles have no effect without auth.enabled" -}}
+{{- if and (not $auth.enabled) (or $auth.users $auth.roles $auth.prune) -}}
+  {{- fail "auth.users, auth.roles and auth.prune have no effect without auth.enabled" -}}
 {{- else if and $auth.enabled (not $auth.rootPasswordSecret) -}}
   {{- fail "auth.enabled needs auth.rootPasswordSecret" -}}
 {{- else if and $auth.enabled (.Values.standby).endpoints -}}

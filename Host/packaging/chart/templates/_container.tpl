@@ -1,7 +1,9 @@
 {{/* What the init container and the server's container have in common. */}}
 {{- define "actor-etcd.container" -}}
 {{- $name := include "actor-etcd.name" . -}}
-{{- $domain := printf "%s-peers.%s.svc.%s" $name .Release.Namespace .Values.clusterDomain -}}
+{{- /* A pod that is copied to another namespace keeps its variables, and must not address the original. */ -}}
+{{- $suffix := print ".$(POD_NAMESPACE).svc." .Values.clusterDomain -}}
+{{- $domain := print $name "-peers" $suffix -}}
 {{- $scheme := ternary "http" "https" (empty .Values.tls.serverSecret) -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -20,7 +22,7 @@ env:
   - {name: PEER_DOMAIN, value: {{ quote $domain }}}
   - {name: PEER_SCHEME, value: {{ ternary "http" "https" (empty .Values.tls.peerSecret) }}}
   - {name: CLIENT_SCHEME, value: {{ $scheme }}}
-  - {name: SERVICE_URL, value: {{ include "actor-etcd.serviceUrl" . | quote }}}
+  - {name: SERVICE_URL, value: "{{ $scheme }}://{{ $name }}{{ $suffix }}:2379"}
   - {name: BOOTSTRAP, value: {{ quote .Values.bootstrap }}}
   - {name: STOP_TIMEOUT_SECONDS, value: {{ int .Values.stopTimeoutSeconds | quote }}}
   - {name: TOLERANT_REPLICAS, value: {{ ternary 3 2 (empty (include "actor-etcd.arbiter" .)) | quote }}}
@@ -36,6 +38,9 @@ env:
   {{- with .Values.auth.rootPasswordSecret }}
   - {name: ETCDCTL_USER, value: root}
   - {name: ETCDCTL_PASSWORD, valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}}
+  {{- end }}
+  {{- if .Values.auth.enabled }}
+  - {name: ROOT_PASSWORD_FILE, value: /etc/etcd/auth/{{ .Values.auth.rootPasswordSecret }}.password}
   {{- end }}
   {{- with .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}

@@ -9,6 +9,44 @@ app.kubernetes.io/name: actor-etcd
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
+{{/* Not empty if the release may have other clusters, whose pods match actor-etcd.selector too. */}}
+{{- define "actor-etcd.isSubchart" -}}
+{{- if contains "/charts/" .Template.BasePath }}true{{ end -}}
+{{- end -}}
+
+{{- define "actor-etcd.podNames" -}}
+{{- range until 9 }}
+- {{ include "actor-etcd.name" $ }}-{{ . }}
+{{- end }}
+{{- end -}}
+
+{{/* Selects this cluster's pods, including those of older charts. */}}
+{{- define "actor-etcd.podSelector" -}}
+matchLabels:
+  {{- include "actor-etcd.selector" . | nindent 2 }}
+{{- if include "actor-etcd.isSubchart" . }}
+matchExpressions:
+  - key: statefulset.kubernetes.io/pod-name
+    operator: In
+    values: {{ include "actor-etcd.podNames" . | fromYamlArray | toJson }}
+{{- end }}
+{{- end -}}
+
+{{/* A Service cannot select by expression. It needs a label, and would lose the pods that do not have that yet. */}}
+{{- define "actor-etcd.serviceSelector" -}}
+{{- $isNarrow := and (include "actor-etcd.isSubchart" .) (ne (toString .Values.selectByCluster) "false") -}}
+{{- if $isNarrow -}}
+  {{- range include "actor-etcd.podNames" . | fromYamlArray -}}
+    {{- $labels := dig "metadata" "labels" dict (lookup "v1" "Pod" $.Release.Namespace .) -}}
+    {{- if and $labels (not (hasKey $labels "actor-etcd/cluster")) }}{{ $isNarrow = false }}{{ end -}}
+  {{- end -}}
+{{- end -}}
+{{ include "actor-etcd.selector" . }}
+{{- if $isNarrow }}
+actor-etcd/cluster: {{ include "actor-etcd.name" . | quote }}
+{{- end }}
+{{- end -}}
+
 {{- define "actor-etcd.labels" -}}
 {{ include "actor-etcd.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
@@ -127,10 +165,12 @@ labels:
 {{- if not (regexMatch "^[a-z]" $name) -}}
   {{- fail "the name of a Service must begin with a letter: choose another release name, or set fullnameOverride" -}}
 {{- end -}}
-{{- if .Release.IsUpgrade -}}
+{{- if and .Release.IsUpgrade (not (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) -}}
   {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
     {{- $labels := .metadata.labels | default dict -}}
-    {{- if and (eq (get $labels "app.kubernetes.io/name") "actor-etcd") (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (ne .metadata.name $name) -}}
+    {{- $isOfRelease := and (eq (get $labels "app.kubernetes.io/name") "actor-etcd") (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) -}}
+    {{- $isOfThisChart := eq (dig "metadata" "annotations" "actor-etcd/chart" $.Template.BasePath .) $.Template.BasePath -}}
+    {{- if and $isOfRelease $isOfThisChart -}}
       {{- fail (printf "renaming %s to %s would replace the cluster with an empty one: undo the change of fullnameOverride" .metadata.name $name) -}}
     {{- end -}}
   {{- end -}}

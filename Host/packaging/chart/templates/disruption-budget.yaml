@@ -5,5 +5,4 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels:
-      {{- include "actor-etcd.selector" . | nindent 6 }}
+    {{- include "actor-etcd.podSelector" . | nindent 4 }}

@@ -8,8 +8,7 @@ metadata:
     {{- with $labels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   selector:
-    matchLabels:
-      {{- include "actor-etcd.selector" . | nindent 6 }}
+    {{- include "actor-etcd.podSelector" . | nindent 4 }}
   podMetricsEndpoints:
     - port: metrics
 {{- end }}

@@ -4,7 +4,7 @@ metadata:
   {{- include "actor-etcd.metadata" (list . "") | nindent 2 }}
 spec:
   selector:
-    {{- include "actor-etcd.selector" . | nindent 4 }}
+    {{- include "actor-etcd.serviceSelector" . | nindent 4 }}
   ports:
     - {name: client, port: 2379, targetPort: client}
 ---
@@ -16,6 +16,7 @@ spec:
   clusterIP: None
   # Members must find each other before they can become ready.
   publishNotReadyAddresses: true
+  # Only pods with this subdomain get a name here, so members never resolve those of another subchart.
   selector:
     {{- include "actor-etcd.selector" . | nindent 4 }}
   ports:
@@ -29,8 +30,7 @@ metadata:
   {{- include "actor-etcd.metadata" (list . "") | nindent 2 }}
 spec:
   podSelector:
-    matchLabels:
-      {{- include "actor-etcd.selector" . | nindent 6 }}
+    {{- include "actor-etcd.podSelector" . | nindent 4 }}
   policyTypes: [Ingress]
   ingress:
     {{- range $kind, $port := dict "clients" 2379 "metrics" 2381 }}
@@ -43,6 +43,5 @@ spec:
     - ports: [{port: 2379}, {port: 2380}, {port: 2381}]
       from:
         - podSelector:
-            matchLabels:
-              {{- include "actor-etcd.selector" . | nindent 14 }}
+            {{- include "actor-etcd.podSelector" . | nindent 12 }}
 {{- end }}

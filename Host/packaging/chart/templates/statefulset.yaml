@@ -4,6 +4,9 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "actor-etcd.metadata" (list . "") | nindent 2 }}
+  annotations:
+    # Tells a renamed cluster from another subchart's.
+    actor-etcd/chart: {{ quote .Template.BasePath }}
 spec:
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-peers
@@ -17,7 +20,7 @@ spec:
     # Nothing here depends on the number of replicas, so scaling restarts no pod.
     metadata:
       labels:
-        {{- merge (include "actor-etcd.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+        {{- merge (include "actor-etcd.selector" . | fromYaml) (dict "actor-etcd/cluster" $name) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         {{- $own := include "actor-etcd.authAnnotations" . | fromYaml }}
         {{- merge $own (dict "checksum/scripts" (.Files.Get "files/member.sh" | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
@@ -35,7 +38,7 @@ spec:
         - name: {{ quote . }}
         {{- end }}
       {{- end }}
-      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "actor-etcd.selector" . | fromYaml)) }}
+      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (include "actor-etcd.podSelector" . | fromYaml) }}
       {{- $required := dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term) }}
       {{- $preferred := dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term)) }}
       {{- $affinity := .Values.affinity | default dict }}
