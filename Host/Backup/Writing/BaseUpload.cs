@@ -33,6 +33,8 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
     /// <summary>Whether the previous base may have lost objects, so that none of its pieces is reused.</summary>
     public bool AvoidsPrevious { get; init; }
 
+    public PiecePacer Pacer { get; init; } = new(context);
+
     /// <param name="run">The run that begins at the captured position.</param>
     public async Task<BaseManifest> RunAsync(RunHeader run, CancellationToken cancellation)
     {
@@ -184,7 +186,6 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
     // Pieces are cut at fixed offsets, so a segment that has grown shares all but its last piece with the previous base.
     private async Task<ImmutableArray<string>> StoreAsync(string run, ReadOnlyMemory<byte> content, CancellationToken cancellation)
     {
-        const int UploadsMax = 4;
         var hashes = ImmutableArray.CreateBuilder<string>();
         List<Task> uploads = [];
         for (var offset = 0L; offset < content.Length; offset += context.ObjectBytes)
@@ -198,9 +199,10 @@ internal sealed class BaseUpload(BackupContext context, string directory, Captur
                 uploads.Add(context.Archive.PutAsync(name, context.Archive.Encode(name, piece.Span), cancellation));
             }
 
-            if (uploads.Count == UploadsMax || offset + context.ObjectBytes >= content.Length)
+            var isLast = offset + context.ObjectBytes >= content.Length;
+            if (uploads.Count >= Pacer.Window || (isLast && uploads.Count > 0))
             {
-                await Task.WhenAll(uploads).ConfigureAwait(false);
+                await Pacer.AwaitAsync(uploads, cancellation).ConfigureAwait(false);
                 uploads.Clear();
             }
         }

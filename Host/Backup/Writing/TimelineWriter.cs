@@ -28,6 +28,7 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
     private readonly LogMerger _merger = new(context, runs.Directory);
     private readonly CloneMonitor _clones = new(context, runs);
     private readonly IncidentMonitor _incident = new(context, runs);
+    private readonly PiecePacer _pacer = new(context);
     private Task<BaseManifest>? _base;
     private Task<RetentionHold?>? _pruning;
     private bool _isRetentionOverdue;
@@ -87,7 +88,9 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         if (uploads)
         {
             _uploadAt = context.Now + BackupContext.UploadInterval;
-            await AppendAsync(context.Feed.Last.Index, cancellation).ConfigureAwait(false);
+            var (isBehind, append) = (IsBurst, AppendAsync(context.Feed.Last.Index, cancellation));
+            _pacer.YieldTo(isBehind ? append : Task.CompletedTask);
+            await append.ConfigureAwait(false);
             _isBaseDue |= _base is null && IsBaseStale();
             _clones.NoteUpload();
         }
@@ -310,7 +313,12 @@ internal sealed class TimelineWriter(BackupContext context, RunWriter runs) : IA
         // Cleared first: if the header's write fails, it is repeated, and the run then lacks a base.
         (_isCutOff, _hasLoss, _isBaseDue) = (false, false, true);
         await runs.OpenAsync(start, plansBase: true, cancellation).ConfigureAwait(false);
-        var (upload, run) = (new BaseUpload(context, runs.Directory, captured, _hashed) { AvoidsPrevious = runs.HasLoss }, runs.Head!);
+        var run = runs.Head!;
+        var upload = new BaseUpload(context, runs.Directory, captured, _hashed)
+        {
+            AvoidsPrevious = runs.HasLoss,
+            Pacer = _pacer,
+        };
         _base = Task.Run(() => upload.RunAsync(run, _disposed.Token), CancellationToken.None);
     }
 
