@@ -92,8 +92,9 @@ internal sealed partial class MvccStore
             return null;
         }
 
-        var newestId = Math.Max(_segments.Max(static segment => segment.Id), _rewrite?.Output?.Id ?? 0);
-        return records == 0 ? purge with { HidesPutsUpToId = tombstoneBytes == 0 ? 0 : newestId } : null;
+        var withDeadPuts = _segments.Append(_rewrite?.Output).OfType<Segment>()
+            .Where(segment => tombstoneBytes != 0 && segment.HasDeadPuts);
+        return records == 0 ? purge with { HidesPutsIn = [.. withDeadPuts.Select(static other => other.Id)] } : null;
     }
 
     // A lost tombstone cannot be copied, and its key is unknown. So every older compacted put goes before it does.
@@ -161,13 +162,12 @@ internal sealed partial class MvccStore
             Gaps.ToDictionary(static gap => gap.Start, static gap => gap.Length);
 
         /// <summary>
-        /// If a gap held a tombstone, the newest segment at the proof; otherwise 0. Later ones got only puts that were
-        /// live when that tombstone was already compacted.
+        /// If a gap held a tombstone, the segments that had dead puts at the proof. A put that died later was live when
+        /// that tombstone was already compacted. Counting it would block a rewrite that has begun.
         /// </summary>
-        public long HidesPutsUpToId { get; init; }
+        public ImmutableHashSet<long> HidesPutsIn { get; init; } = [];
 
-        public bool MayHidePutsIn(Segment? segment) =>
-            segment is { HasDeadPuts: true } && segment.Id <= HidesPutsUpToId;
+        public bool MayHidePutsIn(Segment? segment) => segment is not null && HidesPutsIn.Contains(segment.Id);
 
         public int SkipGap(int offset) => offset + _lengths.GetValueOrDefault(offset);
     }
