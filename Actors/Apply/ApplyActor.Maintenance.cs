@@ -103,7 +103,13 @@ internal sealed partial class ApplyActor
         }
         catch (SegmentCorruptedException corruption) when (_upkeepRetries.TryRetry())
         {
-            // The next maintenance tick resumes at the same place.
+            // The retry resumes at the same place. If each batch caused one, they would not outlast the repair.
+            if (!_upkeepScheduled)
+            {
+                _upkeepScheduled = true;
+                Timers.StartSingleTimer(Maintenance.Instance, Maintenance.Instance, RepairRetryBudget.Interval);
+            }
+
             Context.System.EventStream.Publish(new VerifySegment(corruption.SegmentId));
             DecidePurge(isBlocked: true);
             return;

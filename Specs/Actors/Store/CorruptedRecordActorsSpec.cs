@@ -104,6 +104,13 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
         Assert.True(_scrub.ExpectMsg<VerifySegment>(WaitTimeout).Id > 0);
         Assert.False(done.IsCompleted);
 
+        // Only time uses up the retries, however many requests arrive meanwhile.
+        for (var request = 0; request < 2 * RepairRetryBudget.TriesMax; request++)
+        {
+            apply.Tell(new Defragment(new Pending<bool>()));
+            Pass(apply, TimeSpan.Zero);
+        }
+
         _storage.Heal();
         Pass(apply, ApplySettings.UpkeepInterval);
         var taken = others.FishForMessage<TakeCheckpoint>(_ => true, WaitTimeout);
