@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Persistence.Segments;
 
 namespace ActorEtcd.Host.Server.Api.Services;
 
@@ -36,7 +37,10 @@ internal sealed class SnapshotSpaceGuard : IAsyncDisposable
             _call.Account?.Abort?.Invoke();
         }
 
-        _mustEnd |= _node.Settings.Apply.Space.IsFull
-            && _segments.Any(id => !_node.Settings.Segments.TryGet(id, out _));
+        // The sweeper frees the space of fewer deleted segments by copying them to memory.
+        var settings = _node.Settings;
+        long deleted = _segments.Count(id => !settings.Segments.TryGet(id, out _));
+        var keepsSpace = deleted * settings.Store.SegmentCapacity > RegionSweeper.Shared.CopiedBytesMax;
+        _mustEnd |= settings.Apply.Space.IsReserveShort && keepsSpace;
     }
 }

@@ -16,6 +16,7 @@ public sealed class SlowSnapshotSpec : LongTimeoutTestKit
 {
     private readonly AppliedStore _applied = new();
     private readonly ManualTimer _timer = new();
+    private int _segmentCapacity = int.MaxValue;
 
     [Theory]
     [InlineData(true, false, "")]
@@ -27,6 +28,17 @@ public sealed class SlowSnapshotSpec : LongTimeoutTestKit
             _timer.Fire();
             Assert.Equal(error, (await stream.EndAsync()).Message);
         });
+
+    [Fact]
+    public Task Snapshot_on_a_full_disk_continues_if_its_deleted_segments_fit_in_memory()
+    {
+        _segmentCapacity = 1 << 20;
+        return PauseAsync(isFull: true, deletes: true, async stream =>
+        {
+            _timer.Fire();
+            Assert.Empty((await stream.EndAsync()).Message);
+        });
+    }
 
     [Fact]
     public Task Snapshot_that_fills_the_disk_ends_although_its_client_reads_nothing()
@@ -41,7 +53,11 @@ public sealed class SlowSnapshotSpec : LongTimeoutTestKit
     {
         var value = new byte[1 << 20];
         var view = _applied.Apply([.. Enumerable.Range(0, 32).Select(key => new PutRequest($"{key}", value))]).View;
-        var node = new EdgeNode(TestActor, settings => settings with { Segments = _applied.Storage }).Node;
+        var node = new EdgeNode(TestActor, settings => settings with
+        {
+            Segments = _applied.Storage,
+            Store = settings.Store with { SegmentCapacity = _segmentCapacity },
+        }).Node;
         await using var server = await GrpcTestServer.StartAsync(
             new SnapshotService(node, new StorageMetrics(new MetricRegistry()), "3.7.0") { Time = _timer }.Register);
         using var client = new GrpcTestClient(server.EndPoint);
@@ -53,7 +69,7 @@ public sealed class SlowSnapshotSpec : LongTimeoutTestKit
         capture.Reply.TryComplete(new(view, AppliedStore.EmptyState, RaftConfiguration.Empty));
         Assert.NotNull(await stream.ReceiveAsync());
 
-        node.Settings.Apply.Space.IsLogFull = isFull;
+        node.Settings.Apply.Space.IsReserveShort = isFull;
         if (deletes)
         {
             _applied.Storage.Discard(_applied.Store.Segments[0]);
