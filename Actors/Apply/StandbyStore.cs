@@ -208,7 +208,8 @@ internal sealed class StandbyStore(MvccStore store, StandbyLeases leases, AuthSt
         Require(auth.State.Revision == users.RevisionBefore && auth.State.IsEnabled == users.WasEnabled);
         try
         {
-            auth.Replace(AuthStateCodec.Decode(users.State.Memory));
+            // The source's record of auth files follows in a command of its own, which may be lost.
+            auth.Replace(AuthStateCodec.Decode(users.State.Memory).WithDeclarations(auth.State.Declarations));
             return state;
         }
         catch (MalformedMessageException)

@@ -19,6 +19,8 @@ internal sealed class SecretFile
         (_path, _isPipe, _content) = (path, !file.CanSeek, content.ToArray());
     }
 
+    public bool IsPipe => _isPipe;
+
     /// <summary>Returns the same array for as long as the content is unchanged.</summary>
     public byte[] Read()
     {

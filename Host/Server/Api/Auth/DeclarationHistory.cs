@@ -15,14 +15,15 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
 
     public bool IsCurrentAt(MemberId member) => Versions is [var current, ..] && current.Members.Contains(member);
 
+    public bool Knows(MemberId member) => Versions.Any(version => version.Members.Contains(member));
+
     /// <summary>
-    /// The versions that the member's value must be compared with. For a known member, any other value is a change,
-    /// even a return to an earlier one. A new member may have any of them.
+    /// The versions that the member's value must be compared with: its own and the newer ones, or all for a new member.
+    /// One in between shows that its host got a change and missed the next. Any other value is a change, even a
+    /// return to an earlier one.
     /// </summary>
     public IEnumerable<DeclaredVersion> CandidatesFor(MemberId member)
-        => Versions.FirstOrDefault(version => version.Members.Contains(member)) is { } own
-            ? new[] { Versions[0], own }.Distinct()
-            : Versions;
+        => Versions.Take(Versions.TakeWhile(version => !version.Members.Contains(member)).Count() + 1);
 
     /// <summary>Records that the member has one of the versions.</summary>
     public DeclarationHistory With(MemberId member, DeclaredVersion known) => new(

@@ -34,28 +34,37 @@ internal sealed class DeclarationPlanner(
         var isCurrent = record.File.IsCurrentAt(self);
         if (!isCurrent)
         {
-            warnings.Add("another member has applied a newer --auth-file, so this member applies nothing of its own; "
-                + "restart it with the current file");
+            warnings.Add("another member has applied a newer --auth-file, so this member applies only changed "
+                + "passwords; restart it with the current file, or with a new one");
         }
 
-        if (isCurrent || step == DeclarationStep.Register)
-        {
-            record = await WithPasswordsAsync(record, auth, supersedes: step != DeclarationStep.Register);
-        }
-
+        // The last member with the current file may have left, and a leaked password must still be replaceable. But a
+        // superseded file gives no password to a user who has lost it.
+        string[] users = isCurrent || step == DeclarationStep.Register
+            ? [.. passwords.Keys]
+            : [.. passwords.Keys.Where(name => HasDeclaredPassword(name, record, auth))];
+        var before = record.Passwords;
+        record = await WithPasswordsAsync(users, record, auth, step);
         if (isCurrent && step == DeclarationStep.Start)
         {
             auth = DeclaredGrants.Apply(file, record, auth);
             warnings.AddRange(DeclaredGrants.Leftovers(file, record, auth));
         }
 
-        if (isCurrent && step != DeclarationStep.Register)
+        if (step != DeclarationStep.Register)
         {
-            auth = await SetPasswordsAsync(record, auth, warnings);
+            var changed = users.Where(name => isCurrent || IsSuperseding(name));
+            auth = await SetPasswordsAsync(changed, record, auth, warnings);
         }
 
         return (auth.WithDeclarations(Trimmed(record, auth, members).Encode()), warnings);
+
+        bool IsSuperseding(string name)
+            => record.Passwords[name].Versions[0].Fingerprint != before[name].Versions[0].Fingerprint;
     }
+
+    private static bool HasDeclaredPassword(string name, DeclarationRecord record, AuthState auth)
+        => record.Passwords.ContainsKey(name) && auth.FindUser(name) is { PasswordHash.IsEmpty: false };
 
     private DeclarationRecord WithFile(DeclarationRecord record, DeclarationStep step)
     {
@@ -75,12 +84,15 @@ internal sealed class DeclarationPlanner(
         Roles = record.Roles.Union(file.Roles.Select(static role => role.Name)),
     };
 
-    private async Task<DeclarationRecord> WithPasswordsAsync(DeclarationRecord record, AuthState auth, bool supersedes)
+    private async Task<DeclarationRecord> WithPasswordsAsync(
+        string[] users, DeclarationRecord record, AuthState auth, DeclarationStep step)
     {
-        foreach (var (name, password) in passwords)
+        foreach (var name in users)
         {
+            // Beside a superseded file, a password is a change only if the member is known to have had another.
             var history = record.Passwords.GetValueOrDefault(name, DeclarationHistory.Empty);
-            history = await FindAsync(history, password) is { } known
+            var supersedes = step != DeclarationStep.Register && (record.File.IsCurrentAt(self) || history.Knows(self));
+            history = await FindAsync(history, passwords[name]) is { } known
                 ? history.With(self, known)
                 : history.WithNew(self, await HashAsync(name, auth), supersedes);
             record = record with { Passwords = record.Passwords.SetItem(name, history) };
@@ -89,10 +101,11 @@ internal sealed class DeclarationPlanner(
         return record;
     }
 
-    private async Task<AuthState> SetPasswordsAsync(DeclarationRecord record, AuthState auth, List<string> warnings)
+    private async Task<AuthState> SetPasswordsAsync(
+        IEnumerable<string> users, DeclarationRecord record, AuthState auth, List<string> warnings)
     {
         // A reload does not bring back a user who was deleted by hand.
-        foreach (var user in passwords.Keys.Select(auth.FindUser).OfType<AuthUser>().ToArray())
+        foreach (var user in users.Select(auth.FindUser).OfType<AuthUser>().ToArray())
         {
             if (user.HasNoPassword)
             {

@@ -19,7 +19,9 @@ internal sealed class PasswordFile(string path)
     {
         try
         {
-            var text = (_file ??= new SecretFile(path)).ReadText();
+            // Otherwise the last content would hide that a new password cannot be read.
+            _file = _file is { IsPipe: true } ? _file : new SecretFile(path);
+            var text = _file.ReadText();
             Problem = ProblemOf(text);
             Password = Problem is null ? text : Password;
         }

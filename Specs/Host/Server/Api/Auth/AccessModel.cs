@@ -57,10 +57,14 @@ internal sealed record AccessModel
             next = next with { DeclaredNames = DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys) };
             next = isStart ? next.WithGrants(file) : next;
             next = passwords.Aggregate(next, (model, one) => model.WithPassword(member, one.Key, one.Value));
-            if (members.All(one => next.File.Last.GetValueOrDefault(one, file.Json) == file.Json))
+            if (members.All(one => (next.File.LastOf(one) ?? file.Json) == file.Json))
             {
                 next = next with { Passwords = next.Passwords.RemoveRange(Passwords.Keys.Except(file.Users.Keys)) };
             }
+        }
+        else
+        {
+            next = passwords.Aggregate(next, (model, one) => model.WithChangedPassword(member, one.Key, one.Value));
         }
 
         return next with { DeclaredNames = next.DeclaredNames.Intersect(next.Users.Keys.Concat(next.Roles.Keys)) };
@@ -105,19 +109,48 @@ internal sealed record AccessModel
         };
     }
 
+    /// <summary>Beside a superseded file, only a change of a declared password counts.</summary>
+    private AccessModel WithChangedPassword(ulong member, string user, string password)
+    {
+        if (!Passwords.TryGetValue(user, out var history) || Users.GetValueOrDefault(user).Password is null)
+        {
+            return this;
+        }
+
+        var isNews = !history.IsStale(member, password) && password != history.Seen[^1];
+        return isNews && history.LastOf(member) is not null
+            ? WithPassword(member, user, password)
+            : this with { Passwords = Passwords.SetItem(user, history.Note(member, password)) };
+    }
+
     private sealed record History
     {
         public ImmutableList<string> Seen { get; init; } = [];
 
-        public ImmutableDictionary<ulong, string> Last { get; init; } = ImmutableDictionary<ulong, string>.Empty;
+        /// <summary>Positions in <see cref="Seen"/>.</summary>
+        private ImmutableDictionary<ulong, int> Last { get; init; } = ImmutableDictionary<ulong, int>.Empty;
 
-        public bool IsStale(ulong member, string value) => value != Seen.LastOrDefault()
-            && (Last.TryGetValue(member, out var last) ? last == value : Seen.Contains(value));
+        public string? LastOf(ulong member) => Last.TryGetValue(member, out var last) ? Seen[last] : null;
 
-        public History Offer(ulong member, string value) => new()
+        public bool IsStale(ulong member, string value)
+            => value != Seen.LastOrDefault() && Seen.Skip(Last.GetValueOrDefault(member)).Contains(value);
+
+        public History Offer(ulong member, string value) => IsStale(member, value) || value == Seen.LastOrDefault()
+            ? Note(member, value)
+            : (this with { Seen = Seen.Add(value) }).Note(member, value);
+
+        /// <summary>Supersedes nothing. An unknown value counts as the one before the current.</summary>
+        public History Note(ulong member, string value)
         {
-            Seen = IsStale(member, value) || value == Seen.LastOrDefault() ? Seen : Seen.Add(value),
-            Last = Last.SetItem(member, value),
-        };
+            if (Seen.Contains(value))
+            {
+                return this with { Last = Last.SetItem(member, Seen.LastIndexOf(value)) };
+            }
+
+            var current = Seen.Count - 1;
+            var moved = Last.ToImmutableDictionary(
+                static last => last.Key, last => last.Value == current ? current + 1 : last.Value);
+            return new() { Seen = Seen.Insert(current, value), Last = moved.SetItem(member, current) };
+        }
     }
 }

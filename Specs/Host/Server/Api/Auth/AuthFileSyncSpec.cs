@@ -87,6 +87,46 @@ public sealed class AuthFileSyncSpec : IDisposable
     }
 
     [Fact]
+    public async Task Member_whose_host_got_one_change_and_missed_the_next_changes_nothing()
+    {
+        await StartAsync(3, Pruning);
+        await StartAsync(1, Old);
+        await StartAsync(1, Pruning);
+
+        await StartAsync(3, Old);
+
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Password_can_be_changed_after_the_only_member_with_the_current_file_has_left(bool restarts)
+    {
+        var member = await StartAsync(1, Old);
+        await StartAsync(3, Pruning);
+        _cluster.Members.Remove(3);
+
+        Write("one", "rotated");
+        await (restarts ? StartAsync(1, Old) : member.RefreshAsync());
+
+        Assert.True(HasPassword("root", "rotated"));
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [Fact]
+    public async Task Password_file_that_a_running_member_can_no_longer_read_is_reported()
+    {
+        var member = await StartAsync(1, Old);
+        File.Delete(Path.Combine(_dir.Path, "one"));
+
+        await member.RefreshAsync();
+
+        Assert.True(_cluster.Log.Has(LogLevel.Warning, "no such file"));
+        Assert.True(HasPassword("root", "1"));
+    }
+
+    [Fact]
     public async Task Upgrade_with_an_unchanged_file_keeps_the_feature_level()
     {
         await UpgradeAsync();
