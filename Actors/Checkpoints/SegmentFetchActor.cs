@@ -93,7 +93,7 @@ internal sealed class SegmentFetchActor : UntypedActor, IWithTimers
         }
 
         var needed = _incoming.Lacking.Sum(static segment => (long)segment.Unwritten) + request.Manifest.State.Length;
-        if (_storage.FreeBytes() is { } free && free < needed)
+        if (_storage.FreeBytes(needed) is { } free && free < needed)
         {
             var reason = $"it needs {needed} bytes, and the data volume has {free} free; free space or enlarge it";
             Fail(fetch, FetchFailure.NoSpace, reason);

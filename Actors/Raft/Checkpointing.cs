@@ -149,7 +149,6 @@ internal static class Checkpointing
     {
         if (m.Installed && m.Index <= s.Log.LastIndex)
         {
-            progress.Offers.Reset();
             Replication.OnMatch(s, leading, progress, m.Index, fx);
 
             // The entries after the checkpoint are gone. The next round fetches only what has changed since.

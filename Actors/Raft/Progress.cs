@@ -93,7 +93,6 @@ internal sealed class Progress(MemberId id)
         State = ProgressState.Replicate;
         Next = Match + 1;
         ProbeSent = false;
-        Offers.Reset();
     }
 
     public void BecomeCheckpoint(long index, TimeSpan now)
@@ -118,12 +117,18 @@ internal sealed class Progress(MemberId id)
     /// </summary>
     public void LostLog(long lastIndex)
     {
-        State = ProgressState.Probe;
         Match = 0;
+        SentCommit = 0;
+        if (State == ProgressState.Checkpoint)
+        {
+            // It still needs the checkpoint. If it is fetching that, it would not respond to a probe.
+            return;
+        }
+
+        State = ProgressState.Probe;
         Next = lastIndex + 1;
         ProbeSent = false;
         CheckpointIndex = 0;
-        SentCommit = 0;
         ClearInFlight();
     }
 

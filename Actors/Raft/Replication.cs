@@ -92,6 +92,7 @@ internal static class Replication
 
         if (moved)
         {
+            progress.Offers.Reset();
             Committing.Count(s, leading, fx);
         }
 

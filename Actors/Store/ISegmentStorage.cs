@@ -47,7 +47,8 @@ public interface ISegmentStorage
     internal ReadOnlyMemory<byte> FindPrefix(SegmentInfo remote) => default;
 
     /// <summary>The space that is left for segments; null if it is unknown.</summary>
-    internal long? FreeBytes() => null;
+    /// <param name="wanted">If less is left, deleted segments that readers still map are freed first.</param>
+    internal long? FreeBytes(long wanted) => null;
 
     /// <summary>
     /// Fsyncs the manifest's segments and returns the manifest with their checksums. After a <see cref="SegmentWriteException"/> it

@@ -26,7 +26,7 @@ internal sealed class FileSegmentReceiver(PinnedDirectories files, SegmentInfo i
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            throw new SegmentWriteException(_part, cause) { IsNoSpace = DiskErrors.IsNoSpace(cause) };
+            throw Failure(cause);
         }
 
         _crc = Crc32C.Append(_crc, bytes);
@@ -43,13 +43,18 @@ internal sealed class FileSegmentReceiver(PinnedDirectories files, SegmentInfo i
                 $"length {Received} and checksum {_crc:x8}, should be {info.Length} and {info.Crc:x8}");
         }
 
-        FileSegmentStorage.Writing(_part, () =>
+        try
         {
             files.FlushData(_file);
             _file.Dispose();
             files.Rename(_part, path);
             files.FlushDirectory(Path.GetDirectoryName(path)!);
-        });
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            throw Failure(cause);
+        }
+
         completed(info);
         return info;
     }
@@ -67,4 +72,7 @@ internal sealed class FileSegmentReceiver(PinnedDirectories files, SegmentInfo i
             // No manifest names it, so the next start deletes it.
         }
     }
+
+    private SegmentWriteException Failure(Exception cause) =>
+        new(_part, cause) { IsNoSpace = DiskErrors.IsNoSpace(cause) };
 }

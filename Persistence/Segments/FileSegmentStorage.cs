@@ -199,7 +199,11 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         return default;
     }
 
-    public long? FreeBytes() => Files.FreeBytes(_directory);
+    public long? FreeBytes(long wanted)
+    {
+        var free = Files.FreeBytes(_directory);
+        return free < wanted && Sweeper.ReleaseDeletedFiles() ? Files.FreeBytes(_directory) : free;
+    }
 
     public StoreManifest Flush(StoreManifest manifest)
     {

@@ -1,5 +1,6 @@
 using ActorEtcd.Log;
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using Xunit;
 using static ActorEtcd.Specs.Actors.Raft.CoreMember;
 
@@ -42,6 +43,26 @@ public sealed class CheckpointTransferSpec
         var (leader, offered) = Offering();
         var delays = Enumerable.Range(0, 11).Select(_ => MillisecondsUntilOffer(Fail(leader, offered)));
         Assert.Equal([100, 200, 400, 800, 1600, 3200, 6400, 12_800, 25_600, 30_000, 30_000], delays);
+    }
+
+    [Fact]
+    public void Leader_backs_off_although_the_follower_reports_entries_that_its_full_disk_cannot_take()
+    {
+        var (leader, offered) = Offering();
+        var report = new FollowerReport(CanLead: false, 0, TimeSpan.Zero, 0, Received: 1);
+        var delays = Enumerable.Range(0, 4).Select(_ => MillisecondsUntilOffer(Fail(leader, offered), report));
+        Assert.Equal([100, 200, 400, 800], delays);
+    }
+
+    [Fact]
+    public void Leader_keeps_the_entries_for_a_fetching_follower_that_asks_to_recover_its_log()
+    {
+        var (leader, offered) = Offering();
+        leader.Receive(new PeerMessage.RequestRecoveryStatus(Third, Me, Context: 1));
+        Checkpoint(leader);
+
+        leader.Receive(new PeerMessage.InstallSnapshotReply(Third, Me, leader.State.Term, Installed: true, offered));
+        Assert.Equal(offered, leader.SentOne<PeerMessage.AppendEntries>().PrevIndex);
     }
 
     [Fact]
@@ -160,8 +181,8 @@ public sealed class CheckpointTransferSpec
         return index;
     }
 
-    private static CoreMember Heartbeat(CoreMember leader) =>
-        leader.Receive(new PeerMessage.HeartbeatReply(Third, Me, leader.State.Term, 0, 0, leader.State.Now.Ticks));
+    private static CoreMember Heartbeat(CoreMember leader, FollowerReport? report = null) => leader.Receive(
+        new PeerMessage.HeartbeatReply(Third, Me, leader.State.Term, 0, 0, leader.State.Now.Ticks, report));
 
     private static CoreMember Refuse(CoreMember leader, long index) =>
         leader.Receive(new PeerMessage.AppendReply(Third, Me, leader.State.Term, Accepted: false, index, 0, 0));
@@ -169,6 +190,7 @@ public sealed class CheckpointTransferSpec
     private static CoreMember Fail(CoreMember leader, long index) =>
         leader.Receive(new PeerMessage.InstallSnapshotReply(Third, Me, leader.State.Term, Installed: false, index));
 
-    private static int MillisecondsUntilOffer(CoreMember leader) => 100 * Enumerable.Range(1, 1000)
-        .First(_ => Heartbeat(leader.After(100)).Sent<PeerMessage.InstallSnapshot>().Any());
+    private static int MillisecondsUntilOffer(CoreMember leader, FollowerReport? report = null) => 100 * Enumerable
+        .Range(1, 1000)
+        .First(_ => Heartbeat(leader.After(100), report).Sent<PeerMessage.InstallSnapshot>().Any());
 }

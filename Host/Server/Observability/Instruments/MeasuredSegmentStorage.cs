@@ -34,7 +34,7 @@ internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetric
 
     ReadOnlyMemory<byte> ISegmentStorage.FindPrefix(SegmentInfo remote) => inner.FindPrefix(remote);
 
-    long? ISegmentStorage.FreeBytes() => inner.FreeBytes();
+    long? ISegmentStorage.FreeBytes(long wanted) => inner.FreeBytes(wanted);
 
     void ISegmentStorage.Spill(IEnumerable<Segment> segments) => inner.Spill(segments);
 

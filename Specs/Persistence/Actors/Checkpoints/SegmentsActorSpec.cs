@@ -27,6 +27,7 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
 
     private readonly string _leaderDirectory = Directory.CreateTempSubdirectory("leader").FullName;
     private readonly string _followerDirectory = Directory.CreateTempSubdirectory("follower").FullName;
+    private readonly RegionSweeper _sweeper = new(TimeProvider.System, static () => { });
     private readonly FileSegmentStorage _leader;
     private readonly FileSegmentStorage _follower;
     private readonly MvccStore _store;
@@ -34,7 +35,9 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
     public SegmentsActorSpec()
     {
         _leader = new FileSegmentStorage(_leaderDirectory);
-        _follower = new FileSegmentStorage(_followerDirectory);
+
+        // A lack of space must not make the sweeper of other specs copy their segments.
+        _follower = new FileSegmentStorage(_followerDirectory) { Sweeper = _sweeper };
         _store = new MvccStore(_leader, new AllLeases(), Small);
     }
 
@@ -183,7 +186,7 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
     {
         var manifest = Checkpoint(puts: 1);
         var huge = manifest.Store.Segments[0] with { Length = int.MaxValue };
-        var count = (int)(_follower.FreeBytes()!.Value / int.MaxValue * 2) + 2;
+        var count = (int)(_follower.FreeBytes(wanted: 0)!.Value / int.MaxValue * 2) + 2;
         var infos = Enumerable.Range(1, count).Select(id => huge with { Id = id });
         var store = manifest.Store with { Segments = [.. infos] };
         var source = CreateTestProbe();
@@ -192,6 +195,22 @@ public sealed class SegmentsActorSpec : LongTimeoutTestKit
 
         Assert.Equal(FetchFailure.NoSpace, ExpectMsg<CheckpointFetchFailed>().Failure);
         Assert.Empty(source.ExpectMsg<PinSegments>().Segments);
+    }
+
+    [LinuxFact("/proc")]
+    public void Lack_of_space_frees_the_deleted_segments_that_are_still_mapped()
+    {
+        var old = Install(Follower(Settings), Checkpoint(puts: 200), Leader());
+        Clean(old);
+        _follower.Retain(_follower.Flush(old.Capture()));
+        bool IsMapped() => File.ReadLines("/proc/self/maps")
+            .Where(static line => line.EndsWith("(deleted)", StringComparison.Ordinal))
+            .Any(line => line.Contains(_followerDirectory, StringComparison.Ordinal));
+
+        _follower.FreeBytes(wanted: 0);
+        Assert.True(IsMapped());
+        _follower.FreeBytes(wanted: long.MaxValue);
+        Assert.False(IsMapped());
     }
 
     [Theory]
