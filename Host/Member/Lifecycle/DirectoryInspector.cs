@@ -11,7 +11,7 @@ namespace ActorEtcd.Host.Member.Lifecycle;
 internal static class DirectoryInspector
 {
     /// <param name="data">The directory.</param>
-    /// <param name="hasSegmentFiles">False where the segments are kept in memory, as in the simulator.</param>
+    /// <param name="hasSegmentFiles">False to leave the segments unread.</param>
     /// <param name="skipsSummarized">Leaves the segments that have a current summary to the member's scrubber.</param>
     /// <exception cref="DataDirForeignException">A newer release wrote the directory.</exception>
     public static DirectoryState Inspect(DataDirectory data, bool hasSegmentFiles = true, bool skipsSummarized = false)
@@ -44,7 +44,7 @@ internal static class DirectoryInspector
             RenamedByEtcd = state.Condition == DirectoryCondition.Corrupt && data.Files.Exists(EtcdLeftover.PathIn(data)) ? EtcdRepairs.FilesIn(data) : [],
             MemberIdsWhenForced = metadata?.MemberIdsWhenForced ?? 0,
             IsForked = incarnations?.Status == IncarnationStatus.Forked,
-            Dismissed = [.. incarnations?.Peers.Keys.Where(incarnations.HasDismissed) ?? []],
+            Incarnations = incarnations,
         };
     }
 

@@ -1,5 +1,5 @@
-using System.Collections.Immutable;
 using ActorEtcd.Members;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Host.Member.Lifecycle;
 
@@ -35,10 +35,10 @@ internal sealed record DirectoryState(DirectoryCondition Condition, string Fault
     /// <summary>Null unless the log is intact and makes this member the only voter.</summary>
     public SoleVoterLog? SoleVoter { get; init; }
 
-    /// <summary>The peers that this member ignores, because they belong to another history.</summary>
-    public ImmutableArray<MemberId> Dismissed { get; init; } = [];
+    /// <summary>Null if the file is missing, corrupt or of another directory.</summary>
+    public IncarnationTable? Incarnations { get; init; }
 
-    /// <summary>The directory is marked as <see cref="Raft.Recovery.IncarnationStatus.Forked"/>.</summary>
+    /// <summary>The directory is marked as <see cref="IncarnationStatus.Forked"/>.</summary>
     public bool IsForked { get; init; }
 
     /// <summary>An earlier log recovery has not finished.</summary>

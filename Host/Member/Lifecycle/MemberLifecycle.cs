@@ -219,7 +219,8 @@ internal sealed class MemberLifecycle(StartupSettings settings)
 
         // Taking a slow peer for a lost one would let a member that needs no other split the cluster. A cluster that
         // has shrunk does not wait that long, because its flags may list machines that are gone.
-        var needsNoOther = settings.ForceNewCluster || state.IsNewClusterOfOne || (state.ServesAlone && state.WasAlwaysAlone);
+        var needsNoOther =
+            settings.ForceNewCluster || state.IsNewClusterOfOne || (state.ServesAlone && state.WasAlwaysAlone);
         var timeout = needsNoOther ? JoinTimeout : ResponseTimeout;
         var responses = await cluster.AskAllAsync(urls, timeout, cancellation).ConfigureAwait(false);
         if (responses.Length == 0 && timeout < JoinTimeout && settings.IsJoining && state.Condition is DirectoryCondition.Empty or DirectoryCondition.Remnants)

@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Member.Lifecycle;
 /// of its loss from that peer. This one would elect itself and serve until a peer connects.
 /// <para>
 /// No membership change commits without the only voter. A peer that has applied one which this log lacks therefore
-/// proves the loss.
+/// proves the loss. So does a learner that remembers a launch which the directory does not continue.
 /// </para>
 /// </summary>
 internal static class SoleVoterCheck
@@ -16,14 +16,16 @@ internal static class SoleVoterCheck
     /// <param name="state">Its data directory.</param>
     /// <param name="peers">The responses from its cluster.</param>
     /// <returns>Null if no peer contradicts the directory.</returns>
-    public static StartDecision? Refusal(StartupSettings settings, DirectoryState state, IEnumerable<PeerMemberList> peers)
+    public static StartDecision? Refusal(
+        StartupSettings settings, DirectoryState state, IEnumerable<PeerMemberList> peers)
     {
         if (!state.ServesAlone || state is not { SoleVoter: { } log, Known: { } known })
         {
             return null;
         }
 
-        var witness = peers.FirstOrDefault(peer => !IsLeftBehind(peer) && peer.Members.Any(IsNewer));
+        var witness =
+            peers.FirstOrDefault(peer => !IsLeftBehind(peer) && (peer.Members.Any(IsNewer) || KnowsLostLaunch(peer)));
         return witness is null ? null : Outdated(settings, witness);
 
         // It lags, or belongs to the cluster that a forced start gave up. As for a running member, a dismissed peer
@@ -31,7 +33,10 @@ internal static class SoleVoterCheck
         bool IsLeftBehind(PeerMemberList peer) => peer.Members.Any(member =>
             known.IsRemoved(member.Id)
             || log.Removed.Contains(member.Id)
-            || (state.Dismissed.Contains(member.Id) && !peer.HasLeader));
+            || (state.Incarnations?.HasDismissed(member.Id) == true && !peer.HasLeader));
+
+        bool KnowsLostLaunch(PeerMemberList peer) =>
+            peer.SoleVoter is { } seen && state.Incarnations?.Continues(seen) == false;
 
         bool IsNewer(ActorEtcd.Members.Member member) => member.IsLearner
             ? !log.Learners.Contains(member.Id) && known.Find(member.Id) is null
@@ -40,7 +45,7 @@ internal static class SoleVoterCheck
 
     private static StartDecision.Refuse Outdated(StartupSettings settings, PeerMemberList witness) => new(
         $"data directory {settings.DataDirectory} is older than its cluster: this member is the only voter in it, but "
-        + $"the peer at {witness.Url} has a later member list. To rejoin the cluster, "
+        + $"the peer at {witness.Url} has seen later data. To rejoin the cluster, "
         + $"{Refusals.MoveDataAway(settings)}, and start with --initial-cluster-state=existing and all members in "
         + "--initial-cluster, without --force-new-cluster. If the other members are all learners, first start the one "
         + "with the newest data once with --force-new-cluster, and add this member there with `etcdctl member add`. "

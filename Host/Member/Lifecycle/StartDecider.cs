@@ -29,7 +29,8 @@ internal sealed class StartDecider
 
         // A forced member takes neither data nor an identity from the peers that it is about to remove.
         _responses = settings.ForceNewCluster ? [] : responses;
-        _peers = [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId)).OrderByDescending(static peer => peer.HasLeader)];
+        _peers = [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId))
+            .OrderByDescending(static peer => peer.HasLeader)];
     }
 
     private bool KnowsItIsRemoved => _state.Known?.IsRemoved(_state.Self) == true;
@@ -39,13 +40,16 @@ internal sealed class StartDecider
 
     private OtherClusterCheck OtherClusters => new([.. _responses.Where(ListsThisMember)]);
 
-    /// <summary>Whether responses can affect the decision. The restart of one of several voters waits for none.</summary>
+    /// <summary>
+    /// Whether responses can affect the decision. The restart of one of several voters waits for none.
+    /// </summary>
     public static bool NeedsPeers(StartupSettings settings, DirectoryState state) => state.Condition switch
     {
         DirectoryCondition.Empty => !settings.ForceNewCluster,
         DirectoryCondition.Foreign => false,
         DirectoryCondition.Intact =>
-            settings.ForceNewCluster || settings.IsJoining || state.HasLostLog || state.ServesAlone || HasNeverServed(state),
+            settings.ForceNewCluster || settings.IsJoining || state.HasLostLog || state.ServesAlone
+                || HasNeverServed(state),
         _ => true,
     };
 

@@ -1,6 +1,8 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
+using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Raft.Recovery;
 using Akka.Configuration;
 using Akka.Event;
 
@@ -78,12 +80,35 @@ internal static class MemberTransport
         member.Settings.Startup.ForceNewCluster && member.Node is not { Status.HasLeader: true }
             ? $$"""{"health":"false","reason":"RAFT NO LEADER","{{PeerMemberList.ForcedField}}":"{{member.Start.Self.Value}}"}"""
         : member.Start.Directory.HasLostLog ? $$"""{"health":"false","reason":"{{PeerMemberList.RecoveryReason}}"}"""
-        : member.Node is { Status.HasLeader: true } ? $$"""{"health":"true",{{HolderOf(member)}}"reason":""}"""
-        : $$"""{"health":"false",{{HolderOf(member)}}"reason":"RAFT NO LEADER"}""";
+        : member.Node is { Status.HasLeader: true } ? $$"""{"health":"true",{{HolderOf(member)}}{{SoleVoterOf(member)}}"reason":""}"""
+        : $$"""{"health":"false",{{HolderOf(member)}}{{SoleVoterOf(member)}}"reason":"RAFT NO LEADER"}""";
 
     private static string HolderOf(MemberRuntime member) => member.Node?.Pair.Current is { Peer.IsNone: false } pair
         ? $"\"{PeerMemberList.HolderField}\":\"{(pair.IsHolder ? "true" : "false")}\","
         : string.Empty;
+
+    // The only voter needs no vote, so it must learn of a rollback before it starts.
+    private static string SoleVoterOf(MemberRuntime member)
+    {
+        try
+        {
+            if (member.Members.Voters.ToArray() is [var voter]
+                && voter.Id != member.Start.Self
+                && IncarnationFile.Read(member.Start.Directory)?.IncarnationOf(voter.Id) is { } seen)
+            {
+                var bytes = new byte[Incarnation.Size];
+                seen.Write(bytes);
+                return $"\"{PeerMemberList.SoleVoterField}\":\"{Convert.ToHexStringLower(bytes)}\",";
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException
+            or ObjectDisposedException)
+        {
+            // The voter still finds out from this member's first message.
+        }
+
+        return string.Empty;
+    }
 
     private static string VersionOf(string server, EtcdNode? node)
     {

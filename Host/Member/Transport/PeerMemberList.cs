@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Members;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Host.Member.Transport;
 
@@ -18,6 +19,9 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>The field of <c>/health</c> that only a member of a pair with an arbiter has: true or false.</summary>
     public const string HolderField = "holder";
 
+    /// <summary>The field of <c>/health</c> with <see cref="SoleVoter"/>, in hexadecimal.</summary>
+    public const string SoleVoterField = "sole-voter";
+
     /// <summary>The peer URL that responded.</summary>
     public string Url { get; init; } = string.Empty;
 
@@ -35,4 +39,9 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
 
     /// <summary>It continues alone, and so has every committed entry.</summary>
     public bool IsHolder { get; init; }
+
+    /// <summary>
+    /// The latest incarnation of the only voter that a learner has seen. Releases before 0.7.0 report none.
+    /// </summary>
+    public Incarnation? SoleVoter { get; init; }
 }

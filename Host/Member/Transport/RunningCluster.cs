@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -5,6 +6,7 @@ using System.Text.Json;
 using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Members;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Host.Member.Transport;
 
@@ -114,6 +116,7 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
                 IsRecovering = FieldOf(health, "reason") == PeerMemberList.RecoveryReason,
                 HasArbiter = FieldOf(health, PeerMemberList.HolderField).Length > 0,
                 IsHolder = FieldOf(health, PeerMemberList.HolderField) == "true",
+                SoleVoter = IncarnationOf(FieldOf(health, PeerMemberList.SoleVoterField)),
                 Forced = new MemberId(ulong.TryParse(FieldOf(health, PeerMemberList.ForcedField), CultureInfo.InvariantCulture, out var forced) ? forced : 0),
             };
         }
@@ -122,6 +125,14 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
             // The member list counts even without /health, which etcd's peer port does not serve.
             return reply;
         }
+    }
+
+    private static Incarnation? IncarnationOf(string hex)
+    {
+        var bytes = new byte[Incarnation.Size];
+        var isValid =
+            Convert.FromHexString(hex, bytes, out _, out var length) == OperationStatus.Done && length == bytes.Length;
+        return isValid ? Incarnation.Read(bytes) : null;
     }
 
     private static string FieldOf(byte[] body, string name)

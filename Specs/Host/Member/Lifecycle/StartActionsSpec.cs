@@ -34,21 +34,24 @@ public sealed class StartActionsSpec
     [Theory]
     [InlineData(1, true)]
     [InlineData(2, false)]
-    public void Only_voter_of_the_members_file_is_refused_beside_a_second_voter_only_if_its_log_lacks_that(int voters, bool isRefused)
+    public void Only_voter_of_the_members_file_is_refused_beside_a_second_voter_only_if_its_log_lacks_that(
+        int voters, bool isRefused)
     {
         StartupSettings alone = New with { InitialCluster = New.InitialCluster.Take(1).ToDictionary() };
         PeerMemberList second;
         using (MemberStart start = Start(_files, alone))
         {
             (start.Members with { Known = start.Known.WithAttributes(A.Id, A.Name, []) }).Write(start.Directory);
-            WriteLog(start, new[] { A, B }.Take(voters).Select(static (voter, i) => InitialLog.EntriesOf([voter])[0] with { Index = i + 1 }));
+            WriteLog(start, new[] { A, B }.Take(voters)
+                .Select(static (voter, i) => InitialLog.EntriesOf([voter])[0] with { Index = i + 1 }));
             second = From(B) with { ClusterId = start.ClusterId, Members = [A, B] };
         }
 
         Exception? refusal = Record.Exception(() => Start(_files, New, second).Dispose());
 
         Assert.Equal(isRefused, refusal is not null);
-        Assert.Contains("older than its cluster", refusal?.Message ?? "older than its cluster", StringComparison.Ordinal);
+        Assert.Contains(
+            "older than its cluster", refusal?.Message ?? "older than its cluster", StringComparison.Ordinal);
     }
 
     [Fact]

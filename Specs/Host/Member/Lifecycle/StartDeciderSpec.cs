@@ -3,6 +3,7 @@ using System.Net;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
+using ActorEtcd.Raft.Recovery;
 using Xunit;
 using static ActorEtcd.Specs.Host.Member.Lifecycle.ExampleCluster;
 
@@ -49,9 +50,13 @@ public sealed class StartDeciderSpec
     private static readonly DirectoryState NeverServed = Intact with { Known = MemberTable.Of(ClusterId, [Unstarted, B, C]) };
     private static readonly DirectoryState Alone = Intact with { Known = MemberTable.Of(ClusterId, [A]) with { Removed = [B.Id, C.Id] }, MemberIdsWhenForced = 3 };
 
-    private static readonly DirectoryState Single = Intact with { Known = MemberTable.Of(ClusterId, [A]), SoleVoter = new([], []) };
+    private static readonly DirectoryState Single =
+        Intact with { Known = MemberTable.Of(ClusterId, [A]), SoleVoter = new([], []) };
     private static readonly DirectoryState Shrunk = Single with { Known = Alone.Known };
-    private static readonly DirectoryState WithLearner = Single with { SoleVoter = new([B.Id], []) };
+    private static readonly IncarnationTable Launches = IncarnationTable.New(directoryId: 7);
+    private static readonly DirectoryState WithLearner =
+        Single with { SoleVoter = new([B.Id], []), Incarnations = Launches };
+    private static readonly DirectoryState HasDismissed = Single with { Incarnations = Launches.WithDismissed(B.Id) };
     private static readonly PeerMemberList OfTwo = Leaderless(From(B)) with { Members = [A, B] };
     private static readonly PeerMemberList OfLearner = OfTwo with { Members = [A, B with { IsLearner = true }] };
 
@@ -90,25 +95,33 @@ public sealed class StartDeciderSpec
         ["only voter, the cluster has grown"] = (Existing, Single, Quorum(A), Outdated),
         ["only voter, the cluster has grown, new"] = (New, Single, Quorum(A), Outdated),
         ["only voter, the cluster has grown and removed it"] = (Existing, Single, Quorum(), Outdated),
-        ["only voter, the cluster has grown and replaced it"] = (Existing, Single, Quorum(Successor), "^quarantine, join successor$"),
+        ["only voter, the cluster has grown and replaced it"] =
+            (Existing, Single, Quorum(Successor), "^quarantine, join successor$"),
         ["only voter, the second voter has no leader"] = (Existing, Single, [OfTwo], Outdated),
         ["only voter, a learner was added"] = (Existing, Single, [OfLearner], Outdated),
         ["only voter, its learner responds"] = (Existing, WithLearner, [OfLearner], "^restart$"),
+        ["only voter, its learner knows its last launch"] =
+            (New, WithLearner, [OfLearner with { SoleVoter = Launches.Own }], "^restart$"),
+        ["only voter, its learner knows a later launch"] =
+            (New, WithLearner, [OfLearner with { SoleVoter = Launches.Own with { Starts = 1 } }], Outdated),
         ["only voter, its learner was promoted"] = (Existing, WithLearner, [OfTwo], Outdated),
         ["only voter, corrupt segment, the cluster has grown"] =
             (Existing, Single with { Condition = DirectoryCondition.Repairable }, Quorum(A), Outdated),
         ["only voter, corrupt, the cluster has grown"] =
             (Existing, Single with { Condition = DirectoryCondition.Corrupt }, Quorum(A), "^quarantine, recover A$"),
-        ["only voter so far, recovering"] = (Existing, Single with { HasLostLog = true }, Quorum(A), "^restart with the peers' list$"),
-        ["only voter, restored, the former cluster responds"] = (Existing, Single, [.. Quorum(A).Select(Restored)], "^restart$"),
+        ["only voter so far, recovering"] =
+            (Existing, Single with { HasLostLog = true }, Quorum(A), "^restart with the peers' list$"),
+        ["only voter, restored, the former cluster responds"] =
+            (Existing, Single, [.. Quorum(A).Select(Restored)], "^restart$"),
         ["only voter, forced"] = (Forced, Single, [OfTwo], "^restart$"),
         ["only voter, flag left on"] = (Forced, Single with { MemberIdsWhenForced = 1 }, [OfTwo], Outdated),
-        ["only voter, a dismissed peer responds"] = (Existing, Single with { Dismissed = [B.Id] }, [OfTwo], "^restart$"),
-        ["only voter, a dismissed peer has a leader"] = (Existing, Single with { Dismissed = [B.Id] }, Quorum(A), Outdated),
+        ["only voter, a dismissed peer responds"] = (Existing, HasDismissed, [OfTwo], "^restart$"),
+        ["only voter, a dismissed peer has a leader"] = (Existing, HasDismissed, Quorum(A), Outdated),
         ["shrunk, removed members respond"] = (Existing, Shrunk, Quorum(A, Founder("d")), "^restart$"),
         ["shrunk, the members file lags"] =
             (Existing, Intact with { SoleVoter = new([], [B.Id, C.Id]) }, Quorum(A, Founder("d")), "^restart$"),
-        ["shrunk, the cluster has grown again"] = (Existing, Shrunk, [OfTwo with { Members = [A, Founder("d")] }], Outdated),
+        ["shrunk, the cluster has grown again"] =
+            (Existing, Shrunk, [OfTwo with { Members = [A, Founder("d")] }], Outdated),
         ["corrupt, quorum"] = (New, Corrupt, Quorum(A), "^quarantine, recover A$"),
         ["corrupt, quorum, no identity left"] = (New, new(DirectoryCondition.Corrupt, "bad file"), Quorum(A), "^quarantine, recover A$"),
         ["corrupt, quorum, another member's WAL"] = (New, Corrupt with { Self = B.Id, Name = null }, Quorum(A), "^refuse.*--wal-dir"),

@@ -252,6 +252,7 @@ public sealed class ReplacedDirectorySpec
             PutCopyBack(voter);
             voter.Start();
             Assert.Equal(1, await voter.WaitForExitAsync());
+            await LogsAsync(voter, "is older than its cluster");
             await LogsAsync(voter, "If the other members are all learners, first start the one with the newest data once with --force-new-cluster");
 
             await learner.TerminateAsync();
