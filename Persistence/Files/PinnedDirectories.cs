@@ -64,7 +64,8 @@ internal class PinnedDirectories : IDisposable
     public virtual SafeFileHandle OpenToRead(string path) =>
         File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
-    public virtual int Read(SafeFileHandle file, Span<byte> target, long offset) => RandomAccess.Read(file, target, offset);
+    public virtual int Read(SafeFileHandle file, Span<byte> target, long offset) =>
+        RandomAccess.Read(file, target, offset);
 
     public virtual void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset) =>
         RandomAccess.Write(file, bytes, offset);

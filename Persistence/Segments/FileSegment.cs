@@ -202,6 +202,9 @@ internal sealed class FileSegment : Segment
         }
     }
 
+    /// <summary>Called when another object takes over the file. Existing readers can continue.</summary>
+    public void CloseFile() => _file?.Dispose();
+
     /// <summary>Called when the segment's file is deleted. Existing readers can continue.</summary>
     public void Retire()
     {

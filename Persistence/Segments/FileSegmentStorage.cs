@@ -121,12 +121,22 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     {
         var mayCopy = _segments.Count < UnmappedSegmentsMax;
         var segment = ReportingCorruption(info, () => FileSegment.Open(info, PathOf(info.Id), capacity, Disk, mayCopy));
+        var replaced = _segments.GetValueOrDefault(info.Id);
         lock (_reserving)
         {
             // The store that is being replaced may have dropped its own object of this segment.
             _segments[info.Id] = segment;
             _dropped.TryRemove(info.Id, out _);
             _received.TryRemove(info.Id, out _);
+        }
+
+        if (replaced is not null)
+        {
+            // Its open file would keep the disk space after a deletion, until a garbage collection.
+            lock (_flushing)
+            {
+                replaced.CloseFile();
+            }
         }
 
         return segment;

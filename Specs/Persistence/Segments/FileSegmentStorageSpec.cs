@@ -40,6 +40,21 @@ public sealed class FileSegmentStorageSpec : IDisposable
     }
 
     [Fact]
+    public void Segment_that_is_opened_again_closes_the_file_of_its_predecessor()
+    {
+        Func<bool> isClosed = static () => false;
+        var storage = new FileSegmentStorage(_directory, file => isClosed = () => file.IsClosed);
+        var store = new MvccStore(storage, new AllLeases(), Small);
+        store.Put(new PutRequest(new byte[1], new byte[1]));
+        store.Publish(1, 1);
+        var info = storage.Flush(store.Capture()).Segments[0];
+
+        storage.Open(info, info.Length);
+
+        Assert.True(isClosed());
+    }
+
+    [Fact]
     public void Recovered_store_equals_the_one_that_was_flushed()
     {
         var storage = new FileSegmentStorage(_directory);
