@@ -39,22 +39,20 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     /// <summary>The seeds that found the bugs come first; those that are not named were found with the first of all.</summary>
     private static readonly Dictionary<SimBug, int> SeedsThatFound = new()
     {
-        [SimBug.VoteForgotten] = 3,
-        [SimBug.TruncationBelowCommit] = 2,
-        [SimBug.StaleReadIndex] = 2,
-        [SimBug.LeaseExpiredByDeposed] = 29,
+        [SimBug.VoteForgotten] = 16,
+        [SimBug.TruncationBelowCommit] = 4,
+        [SimBug.StaleReadIndex] = 4,
+        [SimBug.LeaseExpiredByDeposed] = 17,
         [SimBug.VoteNotFlushed] = 2,
-        [SimBug.ReadWithoutRound] = 3,
-        [SimBug.RenewalForgotten] = 30,
+        [SimBug.ReadWithoutRound] = 27,
+        [SimBug.RenewalForgotten] = 22,
         [SimBug.AlarmForgotten] = 15,
-        [SimBug.AuthRevisionIgnored] = 28,
+        [SimBug.AuthRevisionIgnored] = 5,
         [SimBug.V2ClockOfMember] = 3,
         [SimBug.RetriedEarly] = 4,
-        [SimBug.CallerForgotten] = 5,
-        [SimBug.ServedAfterTimer] = 5,
-        [SimBug.ServedDuringRecovery] = 10,
-        [SimBug.AnyProcessAdmitted] = 16,
-        [SimBug.RevokeAnnounced] = 55,
+        [SimBug.ServedAfterTimer] = 9,
+        [SimBug.ServedDuringRecovery] = 14,
+        [SimBug.AnyProcessAdmitted] = 8,
         [SimBug.ResponsesIgnored] = 5,
     };
 
@@ -125,6 +123,13 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     [Trait("Category", "Extended")]
     public void Features_together_keep_every_invariant()
         => Assert.Empty(RunSeeds(SeedsOf(SpecEnvironment.Length(16, 630)), SimSettings.Combined, FeatureFaults));
+
+    /// <summary>Replay a seed with <c>--catch-up</c>.</summary>
+    [Fact]
+    [Trait("Category", "Extended")]
+    public void Member_that_falls_behind_under_load_catches_up_at_a_bounded_cost_and_leaves_nothing_over() =>
+        Assert.Empty(RunSeeds(
+            SeedsOf(SpecEnvironment.Length(20, 600)), SimCatchUpPlan.Settings, [SimFault.CheckpointInstalled]));
 
     [Fact]
     [Trait("Category", "Extended")]

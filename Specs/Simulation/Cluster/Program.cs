@@ -15,6 +15,7 @@ internal static class Program
         --force with --seed or --seeds                               the runs with --force-new-cluster
         --features with --seed or --seeds                            the runs that combine features
         --pair with --seed or --seeds                                the runs of two members with an arbiter
+        --catch-up with --seed or --seeds                            the runs in which a member catches up under load
         """;
 
     public static int Main(string[] args)
@@ -36,6 +37,7 @@ internal static class Program
         Func<int, SimSettings> settingsOf = options.ContainsKey("--force") ? SimSettings.Forced
             : options.ContainsKey("--features") ? SimSettings.Combined
             : options.ContainsKey("--pair") ? SimSettings.Pair
+            : options.ContainsKey("--catch-up") ? SimCatchUpPlan.Settings
             : seed => SimSettings.ToFind(bug, seed);
         if (options.TryGetValue("--seeds", out string? range) && range.Split("..") is [var first, var last])
         {

@@ -127,7 +127,7 @@ internal sealed class SimCopies(SimWorld world)
 
     private void StartClone(SimMember member)
     {
-        Clone = new SimMember(world, world.Members.Count + _made++, member) { IsInGroup = true, Segments = member.Segments.Crash() };
+        Clone = new SimMember(world, world.Members.Count + _made++, member) { IsInGroup = true };
         world.Trace($"{Clone.Number + 1} is a copy of {member.Number + 1}");
         Clone.Disk.Replace(member.Disk.Files.Copy());
         Clone.Start();

@@ -2,12 +2,17 @@ using ActorEtcd.Log;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
-/// <summary>A member's WAL and checkpoint files, kept across restarts. Derives from the files what would survive a power failure.</summary>
+/// <summary>
+/// A member's WAL, checkpoint and segment files, kept across restarts. Derives from the files what would survive a
+/// power failure.
+/// </summary>
 internal sealed class SimDisk(SimWorld world, SimMember owner)
 {
     public const string DataPath = "/data";
     public const string WalPath = $"{DataPath}/member/wal";
     public const string SnapPath = $"{DataPath}/member/snap";
+    public const string SegmentsPath = $"{DataPath}/member/segments";
+    public const long AmpleBytes = 1L << 40;
 
     private const int OperationsToCrashMax = 12;
 
@@ -17,6 +22,9 @@ internal sealed class SimDisk(SimWorld world, SimMember owner)
     private SimLogReader _reader = new(static (_, _) => { });
 
     public SimFileSystem Files { get; private set; } = new(world, owner);
+
+    /// <summary>The space for segments. The WAL and the small files have their own.</summary>
+    public long Capacity { get; set; } = AmpleBytes;
 
     /// <summary>Added to each flush of the WAL.</summary>
     public TimeSpan Slowness { get; set; }

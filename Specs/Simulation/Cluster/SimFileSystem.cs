@@ -26,6 +26,10 @@ internal sealed class SimFileSystem(SimWorld world, SimMember owner) : IWalFileS
     public IReadOnlyList<string> List(string directory) =>
         [.. _names.Keys.Where(path => Path.GetDirectoryName(path) == directory)];
 
+    public long BytesIn(string directory) =>
+        _names.Where(file => file.Key.StartsWith(directory, StringComparison.Ordinal))
+            .Sum(static file => (long)file.Value.Bytes.Length);
+
     public IWalFile Create(string path)
     {
         Reach(SimCrashPoint.BeforeCreate);

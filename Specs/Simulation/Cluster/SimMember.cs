@@ -12,7 +12,6 @@ using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Raft;
 using ActorEtcd.Raft.Serving;
 using ActorEtcd.Raft.Shell;
-using ActorEtcd.Store;
 using Akka.Actor;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
@@ -34,6 +33,7 @@ internal sealed class SimMember
     private static SimMember? ThreadCompleting;
 
     private readonly List<Action> _whenDown = [];
+    private readonly List<ActorRefWithCell> _actors = [];
     private readonly SimStartup _startup;
     private LocalActorRef? _raft;
     private bool _isRecovering;
@@ -81,7 +81,15 @@ internal sealed class SimMember
 
     public SimDisk Disk { get; }
 
-    public MemorySegmentStorage Segments { get; set; } = new();
+    /// <summary>Those of the latest run.</summary>
+    public SimSegmentFiles Segments { get; private set; } = null!;
+
+    /// <summary>The actors that run now, by their paths below <c>/user</c>.</summary>
+    public IEnumerable<(string Name, object Actor)> Actors =>
+        from actor in _actors
+        let instance = actor.Underlying is ActorCell cell ? ActorOfCell.GetValue(cell) : null
+        where instance is not null
+        select (string.Join('/', actor.Path.Elements.Skip(1)), instance);
 
     /// <summary>The member list that it reports to a starting peer.</summary>
     public MemberTable Known { get; private set; } = MemberTable.Of(0, []);
@@ -155,7 +163,6 @@ internal sealed class SimMember
     /// <summary>The lifecycle has decided to start without data.</summary>
     public void BeginEmpty(bool isRecovery)
     {
-        Segments = new MemorySegmentStorage();
         if (isRecovery)
         {
             World.Count(SimFault.LogRefused);
@@ -194,7 +201,10 @@ internal sealed class SimMember
         Known = start.Known;
         _isRecovering = start.Directory.HasLostLog;
         Disk.Begin();
-        IsFork = World.Force.IsLeftBehind(this) || (!_isRecovering && World.Operator.IsFork(this, start, _startup.Responses));
+        Segments = new SimSegmentFiles(this);
+        _actors.Clear();
+        IsFork = World.Force.IsLeftBehind(this)
+            || (!_isRecovering && World.Operator.IsFork(this, start, _startup.Responses));
         World.Network.Started(this);
         World.Invariants.Started(this);
         World.Trace($"{Number + 1} starts run {RunNumber}");
@@ -249,7 +259,6 @@ internal sealed class SimMember
         World.Count(CrashPoint == SimCrashPoint.None ? SimFault.Crash : SimFault.CrashAtPersist);
         Stop();
         Disk.Crash();
-        Segments = Segments.Crash();
         World.Nemesis.Crashed(this);
     }
 
@@ -279,6 +288,7 @@ internal sealed class SimMember
             return null;
         }
 
+        _actors.Add((ActorRefWithCell)owner);
         if (owner.Path.Depth == 3 && owner.Path.Name == "raft")
         {
             _raft = (LocalActorRef)owner;

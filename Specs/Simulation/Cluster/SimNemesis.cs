@@ -71,6 +71,7 @@ internal sealed class SimNemesis(SimWorld world)
         world.Tenants.CheckQuota();
         world.Backup.CheckReplay();
         world.Pair?.ProveProtection();
+        SimLeftovers.Check(world, Group());
     }
 
     private void Expect(bool condition, string message)

@@ -1,4 +1,6 @@
+using System.Text;
 using ActorEtcd.Members;
+using ActorEtcd.Persistence.Serialization;
 using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Serialization;
@@ -6,16 +8,29 @@ using Akka.Serialization;
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
 /// <summary>
-/// The links between members. Each has a direction, loses, delays, repeats and reorders what it carries, and may be cut.
+/// The links between members. Each has a direction, loses, delays, repeats and reorders what it carries, and may be cut
+/// or have a bandwidth.
 /// Messages pass through the serializers of the product.
 /// </summary>
 internal sealed class SimNetwork(SimWorld world)
 {
+    /// <summary>As in the transport, a send queue is bounded, and heartbeats and votes overtake it.</summary>
+    private static readonly TimeSpan QueueMax = TimeSpan.FromSeconds(15);
+
+    private readonly Dictionary<SimMember, long> _sentTo = [];
+    private readonly Dictionary<(int From, int To), TimeSpan> _busyUntil = [];
+    private readonly Dictionary<SimMember, int> _bytesPerSecond = [];
     private readonly HashSet<(int From, int To)> _cut = [];
     private readonly Dictionary<(int From, int To), (TimeSpan LastArrival, int Connection)> _links = [];
     private readonly Dictionary<int, TimeSpan> _unreachableUntil = [];
 
     public void Cut(int from, int to) => _cut.Add((from, to));
+
+    /// <summary>Gives each link to and from the member a bandwidth.</summary>
+    public void Limit(SimMember member, int bytesPerSecond) => _bytesPerSecond[member] = bytesPerSecond;
+
+    /// <summary>Includes what was lost or dropped on the way.</summary>
+    public long BytesSentTo(SimMember member) => _sentTo.GetValueOrDefault(member);
 
     public void Isolate(SimMember member)
     {
@@ -34,7 +49,9 @@ internal sealed class SimNetwork(SimWorld world)
         _unreachableUntil.Clear();
     }
 
-    /// <summary>The member has asked its peers and started. Peers that back off between dials reach it only later.</summary>
+    /// <summary>
+    /// The member has asked its peers and started. Peers that back off between dials reach it only later.
+    /// </summary>
     public void Started(SimMember member)
     {
         double rate = world.Settings.LateConnectionRate;
@@ -81,22 +98,45 @@ internal sealed class SimNetwork(SimWorld world)
 
         SimLetter letter = Encode(from, to, path, message, sender);
         world.Mix(Crc32C.Compute(letter.Bytes));
-        if (!Carries(from.Number, to.Number) || (!world.IsHealed && world.Random.NextDouble() < world.Settings.LossRate))
+        _sentTo[to] = BytesSentTo(to) + letter.Bytes.Length;
+        bool isUrgent = IsUrgent(letter);
+        bool isQueueFull = !isUrgent && _busyUntil.GetValueOrDefault((from.Number, to.Number)) - world.Now > QueueMax;
+        if (isQueueFull || !Carries(from.Number, to.Number)
+            || (!world.IsHealed && world.Random.NextDouble() < world.Settings.LossRate))
         {
             world.Count(SimFault.MessageLost);
             return;
         }
 
         bool repeats = !world.IsHealed && world.Random.NextDouble() < world.Settings.DuplicateRate;
-        Deliver(letter);
+        Deliver(letter, isUrgent);
         if (repeats)
         {
             world.Count(SimFault.MessageDuplicated);
-            Deliver(letter);
+            Deliver(letter, isUrgent);
         }
     }
 
-    private bool Carries(int from, int to) => !_cut.Contains((from, to)) && _unreachableUntil.GetValueOrDefault(to) <= world.Now;
+    private bool Carries(int from, int to) =>
+        !_cut.Contains((from, to)) && _unreachableUntil.GetValueOrDefault(to) <= world.Now;
+
+    private static bool IsUrgent(SimLetter letter) =>
+        letter.Serializer == RaftMessageSerializer.Number
+            && RaftMessageCodec.IsUrgent(Encoding.UTF8.GetBytes(letter.Manifest));
+
+    /// <summary>When the letter has left the sender, behind those that wait for the same link.</summary>
+    private TimeSpan Transmit(SimLetter letter)
+    {
+        if (!_bytesPerSecond.TryGetValue(letter.To, out int rate)
+            && !_bytesPerSecond.TryGetValue(letter.From, out rate))
+        {
+            return world.Now;
+        }
+
+        var link = (letter.From.Number, letter.To.Number);
+        TimeSpan start = _busyUntil.GetValueOrDefault(link) is var busy && busy > world.Now ? busy : world.Now;
+        return _busyUntil[link] = start + TimeSpan.FromSeconds((double)letter.Bytes.Length / rate);
+    }
 
     private static SimLetter Encode(SimMember from, SimMember to, ActorPath path, object message, IActorRef? sender)
     {
@@ -114,13 +154,20 @@ internal sealed class SimNetwork(SimWorld world)
             from.World.IsTracing ? $"{path.Name} {message}" : string.Empty);
     }
 
-    private void Deliver(SimLetter letter)
+    private void Deliver(SimLetter letter, bool isUrgent)
     {
         var key = (letter.From.Number, letter.To.Number);
         var (lastArrival, connection) = _links.GetValueOrDefault(key);
         TimeSpan delay = (world.Settings.DelayMax * (world.IsHealed ? 0.1 : world.Random.NextDouble()))
             + TimeSpan.FromMilliseconds(0.1);
-        TimeSpan arrival = world.Now + delay;
+        TimeSpan departure = Transmit(letter);
+        if (isUrgent && departure > world.Now)
+        {
+            world.Schedule(delay, new SimEvent(letter.To, RunNumber: -1, () => Arrive(letter, connection)));
+            return;
+        }
+
+        TimeSpan arrival = departure + delay;
         if (delay > TimeSpan.FromMilliseconds(50))
         {
             world.Count(SimFault.MessageDelayed);
@@ -145,7 +192,8 @@ internal sealed class SimNetwork(SimWorld world)
     private void Arrive(SimLetter letter, int connection)
     {
         if (!world.Copies.IsConnected(letter.To, letter.From)
-            || (connection != _links[(letter.From.Number, letter.To.Number)].Connection && world.Random.Next(2) == 0))
+            || (connection != _links.GetValueOrDefault((letter.From.Number, letter.To.Number)).Connection
+                && world.Random.Next(2) == 0))
         {
             world.Count(SimFault.MessageLost);
             return;

@@ -27,7 +27,8 @@ internal static class SimNodeSettings
             : FeatureTable.BaseLevel;
         var peers = new PeerBook(start.Known) { Levels = new(FeatureTable.Current, level, static _ => { }) };
         EtcdSettings real = NodeSettingsBuilder.Derive(
-            FlagsOf(member, startup), start, peers, member.Segments, member.System!.Settings.Config, world.Fail);
+            FlagsOf(member, startup), start, peers, member.Segments.Storage, member.System!.Settings.Config,
+            world.Fail);
         TimeSpan now = world.Now + TimeSpan.FromMilliseconds(member.RunNumber);
         return real with
         {
@@ -40,11 +41,19 @@ internal static class SimNodeSettings
                 ApplyBytesMax = 1500,
                 ApplyBatchBytesMax = 500,
                 ReplicatedBytesMax = 100L * run.CatchUpEntries,
+                CatchUpBytesMax = run.CatchUp?.BytesPerCheckpoint ?? real.Raft.CatchUpBytesMax,
+                InstallCatchUpBytesMax = run.CatchUp?.LogBytesMax ?? real.Raft.InstallCatchUpBytesMax,
                 Incarnations = incarnations,
                 Arbiter = world.Pair?.ArbiterOf(member),
             },
-            Store = real.Store with { SegmentCapacity = 4096 },
-            SegmentTransfer = new() { FetchDispatcher = SimConfig.DiskDispatcher, ChunkBytes = 700, Window = 2 },
+            Store = real.Store with { SegmentCapacity = run.CatchUp?.SegmentBytes ?? 4096 },
+            SegmentTransfer = new()
+            {
+                FetchDispatcher = SimConfig.DiskDispatcher,
+                ChunkBytes = run.CatchUp is null ? 700 : 2048,
+                Window = run.CatchUp is null ? 2 : 8,
+                PinTimeout = TimeSpan.FromSeconds(20),
+            },
             Watch = new WatchSettings(Timeout, 600),
             Lease = new LeaseSettings(member.Id, SimMember.ElectionTimeout, Timeout),
             Requests = real.Requests with { RequestTimeout = Timeout },
@@ -79,7 +88,9 @@ internal static class SimNodeSettings
             QuotaBytes = run.QuotaBytes,
             TxnOpsMax = 128,
             RequestBytesMax = 1 << 20,
-            AutoCompaction = new(null, null),
+
+            // Not near the quota: that compaction runs on the thread pool.
+            AutoCompaction = new(run.Retention, null),
             HashCheck = new(),
             WatchProgressInterval = Timeout,
             WarningApplyDuration = Timeout,

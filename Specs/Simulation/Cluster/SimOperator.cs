@@ -4,7 +4,6 @@ using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft;
 using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Specs.Support.Simulation;
-using ActorEtcd.Store;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
@@ -111,7 +110,7 @@ internal sealed class SimOperator(SimWorld world)
         // One of two voters would wait for ever for a quorum without it.
         if (!awaitsQuorum || world.Changes.Voters == 2 || advisesMove)
         {
-            Restore(member, IsAlone ? _beforeMistake! : new Backup([], new MemorySegmentStorage()));
+            Restore(member, IsAlone ? _beforeMistake! : new Backup([]));
         }
     }
 
@@ -119,7 +118,9 @@ internal sealed class SimOperator(SimWorld world)
     public void GiveUp() => Victim = null;
 
     /// <summary>Whether the member starts from a directory in which it is the only voter, although the cluster has others.</summary>
-    /// <param name="responses">If a peer has named the present voters, the guarantees make no exception for the member.</param>
+    /// <param name="responses">
+    /// If a peer has named the present voters, the guarantees make no exception for the member.
+    /// </param>
     public bool IsFork(SimMember member, MemberStart start, PeerMemberList[] responses)
     {
         bool wasWarned = world.Changes.Voters > 1 && responses.Any(ListsPresentMembers);
@@ -205,13 +206,9 @@ internal sealed class SimOperator(SimWorld world)
         }
     }
 
-    private static Backup Copy(SimMember member) => new(member.Disk.Files.Copy(), member.Segments.Crash());
+    private static Backup Copy(SimMember member) => new(member.Disk.Files.Copy());
 
-    private static void Restore(SimMember member, Backup backup)
-    {
-        member.Disk.Replace(backup.Files);
-        member.Segments = backup.Segments.Crash();
-    }
+    private static void Restore(SimMember member, Backup backup) => member.Disk.Replace(backup.Files);
 
     private static IncarnationTable? TableOf(SimMember member) =>
         IncarnationFile.Decode(member.Disk.Files.DurableFiles.FirstOrDefault(static file => file.Key == IncarnationsPath).Value?.Durable);
@@ -263,5 +260,5 @@ internal sealed class SimOperator(SimWorld world)
         return disk;
     }
 
-    private sealed record Backup(Dictionary<string, byte[]> Files, MemorySegmentStorage Segments, bool WasSoleVoter = false);
+    private sealed record Backup(Dictionary<string, byte[]> Files, bool WasSoleVoter = false);
 }

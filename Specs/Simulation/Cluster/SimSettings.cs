@@ -81,6 +81,12 @@ internal sealed record SimSettings
     /// <summary>Whether <see cref="SimPair"/> takes part.</summary>
     public bool HasArbiter { get; init; }
 
+    /// <summary>The period of automatic compaction, which <c>init</c> sets too; null for none.</summary>
+    public TimeSpan? Retention { get; init; }
+
+    /// <summary>Null outside the liveness mode.</summary>
+    public SimCatchUpPlan? CatchUp { get; init; }
+
     public SimFeatures Features { get; init; }
 
     public SimBug Bug { get; init; }
@@ -225,6 +231,7 @@ internal sealed record SimSettings
             QuotaBytes = random.Next(4) == 0 ? random.Next(1_800, 5_000) : long.MaxValue / 2,
             HasUsers = random.Next(3) == 0,
             ResetRate = 0.5,
+            Retention = random.Next(3) == 0 ? TimeSpan.FromSeconds(random.Next(1, 6)) : null,
             LateConnectionRate = 0.25,
         };
     }

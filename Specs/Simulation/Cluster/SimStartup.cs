@@ -71,8 +71,9 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
     {
         try
         {
-            DirectoryState state = DirectoryInspector.Inspect(data, hasSegmentFiles: false);
-            if (Corruption is { } fault && state.Condition == DirectoryCondition.Intact)
+            DirectoryState state = DirectoryInspector.Inspect(data);
+            if (Corruption is { } fault
+                && state.Condition is DirectoryCondition.Intact or DirectoryCondition.Repairable)
             {
                 state = state with { Condition = DirectoryCondition.Corrupt, Fault = fault };
             }
