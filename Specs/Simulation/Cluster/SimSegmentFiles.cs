@@ -23,6 +23,9 @@ internal sealed class SimSegmentFiles : PinnedDirectories
         Storage = new FileSegmentStorage(SimDisk.SegmentsPath, FlushData, this)
         {
             NewMemory = capacity => new Region(this, capacity),
+
+            // The shared one has a timer, through which a walk of the heap would reach every other spec.
+            Sweeper = new RegionSweeper(TimeProvider.System, static () => { }),
         };
     }
 
