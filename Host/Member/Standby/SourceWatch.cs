@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using Akka.Event;
@@ -10,9 +11,18 @@ namespace ActorEtcd.Host.Member.Standby;
 /// spool: the source would compact whatever a watch has not received, and cancel the watch.
 /// </summary>
 internal sealed class SourceWatch(
-    SourceMember source, ISourceStream<WatchResponse> call, EventSpool spool, Action<LogLevel, string> log)
+    SourceMember source,
+    ISourceStream<WatchResponse> call,
+    EventSpool spool,
+    TimeProvider time,
+    Action<LogLevel, string> log)
     : IAsyncDisposable
 {
+    /// <summary>Enough to outlast an election at the source.</summary>
+    private const int ProbesMax = 5;
+
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
 
     /// <summary>The response after those in the spool, if it has been requested.</summary>
@@ -22,6 +32,10 @@ internal sealed class SourceWatch(
     private volatile bool _isBroken;
 
     public ulong ClusterId => source.Header.ClusterId;
+
+    /// <summary>Whether the watch has ended at a response that it can receive only in fragments.</summary>
+    public bool HasOversizedResponse =>
+        _next?.Exception?.InnerException is GrpcCallException { Code: StatusCode.ResourceExhausted };
 
     /// <exception cref="IOException">The spool cannot be read.</exception>
     public Task<WatchResponse> ReadAsync()
@@ -51,26 +65,28 @@ internal sealed class SourceWatch(
         _ = SpoolAsync(first).Observed();
     }
 
-    /// <summary>
-    /// Whether the watch still receives events, from a member that has run since it was opened. A restore of the
-    /// source would have closed the connection.
-    /// </summary>
-    public async Task<bool> IsUnbrokenAsync()
+    /// <summary>Whether the watch still receives events over the connection on which it was opened.</summary>
+    public async Task<bool> IsUnbrokenAsync(CancellationToken token)
     {
-        try
+        for (var probes = 1; !_isBroken; probes++)
         {
-            if (!_isBroken)
+            try
             {
                 await source.CallAsync(EtcdMethods.Range, SourceMember.Probe()).ConfigureAwait(false);
+                break;
             }
+            catch (GrpcCallException failure) when (probes < ProbesMax && MayPass(failure))
+            {
+                await time.PauseAsync(ProbeInterval, token).ConfigureAwait(false);
+            }
+            catch (GrpcCallException failure)
+            {
+                // A watch outlives its token, and that refusal comes from the member too.
+                return ClusterClient.IsAboutToken(failure.Detail) && !_isBroken;
+            }
+        }
 
-            return !_isBroken;
-        }
-        catch (GrpcCallException failure)
-        {
-            // A watch outlives its token, and that refusal comes from the member too.
-            return ClusterClient.IsAboutToken(failure.Detail) && !_isBroken;
-        }
+        return !_isBroken;
     }
 
     public async ValueTask DisposeAsync()
@@ -88,6 +104,9 @@ internal sealed class SourceWatch(
             await call.DisposeAsync().ConfigureAwait(false);
         }
     }
+
+    private static bool MayPass(GrpcCallException failure)
+        => failure.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded;
 
     private async Task SpoolAsync(Task<WatchResponse>? reading)
     {

@@ -160,13 +160,16 @@ internal sealed partial class StandbyFollower
             Fragment = _needsFragments,
         };
         var call = await source.WatchAsync(all).ConfigureAwait(false);
-        return new SourceWatch(source, call, new EventSpool(_settings.SpoolPath, _settings.SpoolBytesMax), _log);
+        var spool = new EventSpool(_settings.SpoolPath, _settings.SpoolBytesMax);
+        var watch = new SourceWatch(source, call, spool, _time, _log);
+        Users.WatchOpened(watch);
+        return watch;
     }
 
     private async Task<string?> ReadEventsAsync(
         SourceWatch watch, RevisionWriter writer, CancellationToken cancellationToken)
     {
-        var cover = Users.WatchOpened(watch);
+        var cover = Users.ReadingBegun();
         while (_node.Standby is { IsFollowing: true })
         {
             // What arrives while one command is applied forms the next. Meanwhile flow control holds the source back.

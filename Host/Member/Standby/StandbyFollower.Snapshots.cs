@@ -50,7 +50,7 @@ internal sealed partial class StandbyFollower
                 + "connect to its members directly, not through a proxy");
         }
 
-        if (!await ContinuesCopyAsync(watch).ConfigureAwait(false))
+        if (!await ContinuesCopyAsync(watch, token).ConfigureAwait(false))
         {
             return null;
         }
@@ -59,15 +59,19 @@ internal sealed partial class StandbyFollower
         return await ReadEventsAsync(watch, NewWriter(token), token).ConfigureAwait(false);
     }
 
-    private async Task<bool> ContinuesCopyAsync(SourceWatch watch)
-        => watch.ClusterId == _node.Standby?.SourceClusterId && await watch.IsUnbrokenAsync().ConfigureAwait(false);
+    private async Task<bool> ContinuesCopyAsync(SourceWatch watch, CancellationToken token)
+    {
+        _needsFragments |= watch.HasOversizedResponse;
+        return watch.ClusterId == _node.Standby?.SourceClusterId
+            && await watch.IsUnbrokenAsync(token).ConfigureAwait(false);
+    }
 
     // A cluster without a copy has nothing to lose by starting again. With this one, it might have to diverge.
     private async Task RefuseOvertakenCopyAsync(SourceWatch watch, long revision, CancellationToken cancellationToken)
     {
         try
         {
-            if (!await ContinuesCopyAsync(watch).ConfigureAwait(false)
+            if (!await ContinuesCopyAsync(watch, cancellationToken).ConfigureAwait(false)
                 && await IsSourceCompactedAsync(revision, cancellationToken).ConfigureAwait(false))
             {
                 throw new StandbyException(

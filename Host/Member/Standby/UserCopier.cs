@@ -47,11 +47,9 @@ internal sealed class UserCopier(
 
     private bool AreUsersFrozen => node.Standby is { Phase: StandbyPhase.Promoting };
 
-    public UsersCover WatchOpened(SourceWatch watch)
-    {
-        _watch = watch;
-        return _cover = new UsersCover(time);
-    }
+    public void WatchOpened(SourceWatch watch) => _watch = watch;
+
+    public UsersCover ReadingBegun() => _cover = new UsersCover(time);
 
     public void WatchClosed() => (_cover, _watch) = (null, null);
 
@@ -198,15 +196,20 @@ internal sealed class UserCopier(
             var comparison = await snapshots.CompareRecordsAsync(snapshot, cancellationToken).ConfigureAwait(false);
             var different = comparison.DifferentRevision;
             var reason = different is null ? DoubtOf(snapshot, comparison) : DiffersAt(different.Value);
-            var showsRestore = different is not null || snapshot.Database.BumpedRevision > snapshot.ViewBefore.Revision;
+            var showsRestore = different is not null
+                || snapshot.Database.BumpedRevision > snapshot.ViewBefore.Revision
+                || HasOlderUsers(snapshot);
             if (reason is null
-                || (!showsRestore && watch is not null && await watch.IsUnbrokenAsync().ConfigureAwait(false)))
+                || (!showsRestore && watch is not null
+                    && await watch.IsUnbrokenAsync(cancellationToken).ConfigureAwait(false)))
             {
                 return await SetUsersAsync(snapshot, cancellationToken).ConfigureAwait(false) ? snapshot.Database.Revision : null;
             }
 
             // The watch may have the events that settle a doubt, but not if they wait for these users.
-            if (_cover?.Wait is not null && calls.FollowedRevision == snapshot.ViewBefore.Revision && !AreUsersFrozen)
+            // A watch that was opened after the request for this snapshot counts at the next attempt.
+            var waitsForUsers = watch == _watch && _cover?.Wait is not null;
+            if (waitsForUsers && calls.FollowedRevision == snapshot.ViewBefore.Revision && !AreUsersFrozen)
             {
                 await calls.DivergeAsync(reason, cancellationToken).ConfigureAwait(false);
             }
@@ -214,6 +217,11 @@ internal sealed class UserCopier(
             throw new StandbyException($"its users are not copied, because {reason}");
         },
         cancellationToken);
+
+    // A proxy keeps a watch connected through a restore of its members.
+    private static bool HasOlderUsers(Snapshot snapshot) =>
+        snapshot.Database.Auth.Revision <= snapshot.UsersBefore.Revision
+        && (Bytes)AuthStateCodec.Encode(snapshot.Database.Auth) != (Bytes)AuthStateCodec.Encode(snapshot.UsersBefore);
 
     /// <returns>False if they differ and a promotion has prevented the change.</returns>
     public async Task<bool> SetUsersAsync(Snapshot snapshot, CancellationToken cancellationToken)
