@@ -105,8 +105,10 @@ internal sealed class SourceWatch(
         }
     }
 
-    private static bool MayPass(GrpcCallException failure)
-        => failure.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded;
+    // A lost connection is Unavailable too, but has broken the watch, even if the watch does not show that yet.
+    private static bool MayPass(GrpcCallException failure) => failure.Code == StatusCode.DeadlineExceeded
+        || (failure.Code == StatusCode.Unavailable
+            && failure.Detail.StartsWith("etcdserver: ", StringComparison.Ordinal));
 
     private async Task SpoolAsync(Task<WatchResponse>? reading)
     {
