@@ -119,6 +119,14 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         _wantsRecord |= needsRecord || request.ChangesAccess;
         if (auth.Declarations.IsEmpty && !(_wantsRecord && cluster.SupportsRecord))
         {
+            if (auth.IsEnabled && request.ChangesAccess)
+            {
+                logger.LogWarning(
+                    "the cluster cannot record this change of --auth-file, because a member is disconnected or older "
+                    + "than 0.7.0; give each member this file and its passwords before it next starts, or it brings "
+                    + "back its own");
+            }
+
             return await TryChangeWithoutRecordAsync(changes);
         }
 

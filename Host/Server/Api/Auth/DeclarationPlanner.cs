@@ -32,7 +32,7 @@ internal sealed class DeclarationPlanner(
         List<string> warnings = [];
         var record = WithFile(DeclarationRecord.Decode(auth.Declarations.Memory), step);
         var isCurrent = record.File.IsCurrentAt(self);
-        if (!isCurrent)
+        if (!isCurrent && step != DeclarationStep.Register)
         {
             warnings.Add("another member has applied a newer --auth-file, so this member applies only changed "
                 + "passwords; restart it with the current file, or with a new one");
@@ -55,6 +55,13 @@ internal sealed class DeclarationPlanner(
         {
             var changed = users.Where(name => isCurrent || IsSuperseding(name));
             auth = await SetPasswordsAsync(changed, record, auth, warnings);
+        }
+        else if (!isCurrent || users.Any(name => !record.Passwords[name].IsCurrentAt(self)))
+        {
+            // Nothing tells which is newer: that member may have returned with files from before a change.
+            warnings.Add("the record of auth files began with another member's --auth-file or passwords, which differ "
+                + "from this member's and now apply; if they are outdated, give that member the current ones and "
+                + "restart it, and otherwise do so for this member");
         }
 
         return (auth.WithDeclarations(Trimmed(record, auth, members).Encode()), warnings);

@@ -177,6 +177,26 @@ public sealed class AuthFileSyncSpec : IDisposable
     }
 
     [Fact]
+    public async Task First_change_while_a_member_is_down_warns_and_its_advice_undoes_that_members_old_file()
+    {
+        await UpgradeAsync();
+        _cluster.SupportsRecord = false;
+        Assert.DoesNotContain(_cluster.Log.Lines, line => line.Level == LogLevel.Warning);
+        var running = await StartAsync(1, New);
+        Assert.True(_cluster.Log.Has(LogLevel.Warning, "cannot record this change"));
+
+        _cluster.SupportsRecord = true;
+        await StartAsync(3, Old);
+        await running.RefreshAsync();
+        Assert.True(_cluster.Log.Has(LogLevel.Warning, "the record of auth files began with another member's"));
+
+        await StartAsync(3, New);
+        await StartAsync(1, New);
+        Assert.True(HasPassword("root", "2"));
+        Assert.False(_cluster.Log.Has(LogLevel.Warning, "has applied a newer"));
+    }
+
+    [Fact]
     public async Task Narrowed_file_without_prune_warns_of_each_grant_that_is_left()
     {
         await StartAsync(1, """
