@@ -21,6 +21,8 @@ internal sealed class OldRelease
 
     public static OldRelease V050 { get; } = new("5bf5c14f");
 
+    public static OldRelease V060 { get; } = new("1ae251df");
+
     public Task<string> BinaryAsync() => _binary.Value;
 
     private static async Task<string> BuildAsync(string commit)

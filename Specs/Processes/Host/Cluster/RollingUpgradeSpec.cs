@@ -50,6 +50,10 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
     public Task Cluster_of_0_5_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
         => RunAsync(OldRelease.V050);
 
+    [LongFact]
+    public Task Cluster_of_0_6_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
+        => RunAsync(OldRelease.V060);
+
     private async Task RunAsync(OldRelease release)
     {
         string old = await release.BinaryAsync();
