@@ -13,6 +13,7 @@ public sealed class RunbookSpec
     [LongInlineData("quorum")]
     [LongInlineData("growth")]
     [LongInlineData("incident")]
+    [LongInlineData("declared")]
     public async Task Runbook_on_three_hosts_prints_what_its_page_expects(string runbook)
     {
         using var directory = new TempDir();

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs the commands of a runbook on stand-ins for its hosts, with mutual TLS and auth.
-# Usage, in a directory that has only the programs in bin: run.sh backup|incident|migration|disaster|quorum|growth PORT
+# Usage, in a directory that has only the programs in bin: run.sh backup|incident|migration|disaster|quorum|growth|declared PORT
 # The host 10.0.A.B becomes 127.10.A.B. Its clients use PORT, and its peers the next one.
 # BACKUP_URL replaces the backup's directory.
 set -Eeuo pipefail
@@ -47,10 +47,11 @@ printed() {
   grep -cF -- "$1" output | grep -qx "${2:-.*}"
 }
 
-# Starts the program $1 on three hosts, with two keys.
+# Starts the program $1 on three hosts, with two keys. Any command $2 edits their folders first.
 deploy_without_auth() {
   actor-etcd init --member "m1=127.10.0.1:$port" --member "m2=127.10.0.2:$port" --member "m3=127.10.0.3:$port" \
     --out cluster > next-steps
+  ${2:-}
   for number in 1 2 3; do
     ssh root@127.10.0.$number "cp '$PWD'/cluster/m$number/* etc && touch has-$1"
     ssh root@127.10.0.$number systemctl enable --now --no-block "$1"
@@ -161,6 +162,10 @@ growth() {
   step Users 3 || printed 'permission denied'
   grep -cx -e /app/colour -e 'Error: .*permission denied' output | grep -x 6
 
+  add_and_replace
+}
+
+add_and_replace() {
   page=cluster
   step 'Add a member' 1
   eval "$(sed -n 's/etcdctl member \(add\|promote\)/retry &/; s/^    //p' output)" > output
@@ -257,6 +262,68 @@ disaster() {
   step 'Disaster recovery' 2
   has /app/size 42
   retry etcdctl put /app/colour green
+}
+
+declare_users() {
+  for folder in cluster/m?; do
+    echo '{"prune": true, "users": {"root": {"passwordFile": "root.txt"}, "ci": {"passwordFile": "root.txt"}}}' \
+      > "$folder/auth.json"
+    echo old > "$folder/root.txt"
+    echo ETCD_AUTH_FILE=/etc/etcd/auth.json >> "$folder/etcd.conf"
+  done
+}
+
+# Once the hosts $@ have considered their files, only the newer declaration counts at each.
+has_newer_users() {
+  for host; do
+    local -x ETCDCTL_ENDPOINTS=https://$host:$port
+    retry curl -fso /dev/null --cacert "$ETCDCTL_CACERT" --cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY" "$ETCDCTL_ENDPOINTS/readyz"
+    retry etcdctl user list > output
+    ! grep -x ci output || false
+    refuses 'authentication failed' etcdctl --user root:old get k
+    retry etcdctl --user root:new get k
+  done
+}
+
+# The hosts get a newer auth file and password than the folder, from which every command then derives its members.
+declared() {
+  deploy_without_auth actor-etcd declare_users
+  retry etcdctl --user ci:old user get ci
+  set_up_backup
+  while_down "sed -i 's/, .ci.: {[^}]*}//' etc/auth.json && echo new > etc/root.txt"
+  has_newer_users 127.10.0.{1,2,3}
+  retry step 'Set up' 3
+
+  page=restore
+  for runbook in 'Recover from a lost quorum' 'Restore the continuous backup'; do
+    crash hosts/*
+    if [[ $runbook = Recover* ]]; then
+      rm -r hosts/127.10.0.[23]
+      step "$runbook" 1; step "$runbook" 2
+    else
+      rm -r hosts/*
+      step "$runbook" 1
+    fi
+    paste_commands
+    grep -x old hosts/127.10.0.1/etc/root.txt
+    has_newer_users 127.10.0.{1,2,3}
+    page=continuous-backup retry step 'Set up' 3
+  done
+
+  add_and_replace
+  has_newer_users 127.10.0.{4,5}
+
+  actor-etcd init standby dr --member "s1=127.10.1.1:$port" --out cluster > output
+  eval "$(sed -n '/^4\. /q; s/etcdctl standby status/retry &/; s/^    //p' output)"
+  until etcdctl standby status | grep 'Phase: following'; do sleep 0.5; done
+  has_newer_users 127.10.1.1
+  crash hosts/127.10.0.*
+  page=standby
+  step 'Disaster recovery' 1; printed 'Promoted at revision'
+  ssh root@127.10.1.1 "sed -i /^ETCD_STANDBY_/d etc/etcd.conf && echo ETCD_AUTH_FILE=/etc/etcd/auth.json >> etc/etcd.conf &&
+    systemctl restart actor-etcd"
+  has_newer_users 127.10.1.1
+  grep 'has applied a newer --auth-file' hosts/127.10.1.1/log
 }
 
 "$1"
