@@ -4,6 +4,7 @@ import http.client
 import itertools
 import json
 import threading
+import urllib.request
 from concurrent.futures import Future
 
 from node import background
@@ -11,6 +12,11 @@ from node import background
 
 def encode(text):
     return base64.b64encode(text.encode()).decode()
+
+
+def metrics_at(address):
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    return opener.open(f'http://{address}:2381/metrics', timeout=10).read().decode()
 
 
 class Client:
@@ -50,12 +56,12 @@ class Client:
 class Loop:
     """Repeats a request with increasing numbers, and keeps the result of each that succeeded."""
 
-    def __init__(self, request):
+    def __init__(self, request, pause=.2):
         self.results, self.errors, self.stopping, self.stopped = {}, set(), threading.Event(), Future()
-        background(self.repeat, request)
+        background(self.repeat, request, pause)
 
-    def repeat(self, request):
-        for number in itertools.takewhile(lambda _: not self.stopping.wait(.2), itertools.count()):
+    def repeat(self, request, pause):
+        for number in itertools.takewhile(lambda _: not self.stopping.wait(pause), itertools.count()):
             try:
                 self.results[number] = request(number)
             except (OSError, RuntimeError, KeyError, http.client.HTTPException) as error:

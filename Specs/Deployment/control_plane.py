@@ -22,7 +22,7 @@ def status_of(host, port, path):
 
 
 class ControlPlane:
-    def __init__(self, work, image, programs):
+    def __init__(self, work, image, programs, more_controllers=()):
         self.pki, self.kubeconfig = work / 'pki', work / 'super-admin.conf'
         config = work / 'kubeadm.yaml'
         config.write_text(f'''
@@ -54,6 +54,8 @@ etcd:
             --etcd-certfile={self.pki}/apiserver-etcd-client.crt --etcd-keyfile={self.pki}/apiserver-etcd-client.key
             --tls-cert-file={self.pki}/apiserver.crt --tls-private-key-file={self.pki}/apiserver.key --client-ca-file={self.pki}/ca.crt
             --service-account-issuer=https://kubernetes.default.svc --service-account-key-file={self.pki}/sa.pub
+            --kubelet-client-certificate={self.pki}/apiserver-kubelet-client.crt
+            --kubelet-client-key={self.pki}/apiserver-kubelet-client.key --kubelet-preferred-address-types=InternalIP
             --service-account-signing-key-file={self.pki}/sa.key'''.split()])
         identity = work / 'admin.pem'
         identity.write_bytes(b''.join(map(base64.b64decode, re.findall(r'client-(?:certificate|key)-data: (\S+)', self.kubeconfig.read_text()))))
@@ -62,7 +64,8 @@ etcd:
         until('the API server', lambda: self.request('GET', '/readyz')[0] == 200)
         spawn(work / 'controllers.log', [
             programs / 'kube-controller-manager', f'--kubeconfig={self.kubeconfig}', '--secure-port=0', '--leader-elect=false',
-            '--controllers=statefulset,disruption,garbagecollector,pvc-protection'])
+            f'--root-ca-file={self.pki}/ca.crt',
+            ','.join(['--controllers=statefulset,disruption,garbagecollector,pvc-protection', *more_controllers])])
 
     def request(self, method, path, body=None):
         connection = http.client.HTTPSConnection(ADDRESS, 6443, context=self.tls, timeout=70)

@@ -12,8 +12,8 @@ from pathlib import Path
 PACKAGING = Path(__file__).resolve().parents[2] / 'Host/packaging'
 
 
-def run(*command, **options):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=600, **options)
+def run(*command, timeout=600, **options):
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=timeout, **options)
     if done.returncode:
         raise RuntimeError(f'{shlex.join(map(str, command))[-300:]}: {done.stdout[-1000:]}{done.stderr[-1000:]}')
     return done.stdout

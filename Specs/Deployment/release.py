@@ -2,23 +2,23 @@
 import base64
 import json
 import os
-import re
-import shutil
 import time
-from pathlib import Path
 
 from image import PACKAGING, run, until
 from node import Node
+from terminal import Terminal
 
 NAME = 'db-etcd'
 SCRIPT = '/etc/etcd/scripts/member.sh'
+
+# This stands in for 'kubectl exec POD -c etcd --'.
+EXEC_WITHOUT_KUBELET = 'kubectl() { if [ "$1" = exec ]; then sh "$2.exec" "${@:6}"; else command kubectl "$@"; fi; }'
 
 
 class Release:
     def __init__(self, work, image, api, namespace):
         self.work, self.api, self.namespace = work / namespace, api, namespace
-        self.work.mkdir()
-        api.call('POST', '/api/v1/namespaces', {'metadata': {'name': namespace, 'labels': {'pod-security.kubernetes.io/enforce': 'restricted'}}})
+        self.terminal = Terminal(self.work, api, namespace, EXEC_WITHOUT_KUBELET)
         self.node = Node(self.work, image, api, namespace, NAME)
         self.statefulset = f'/apis/apps/v1/namespaces/{namespace}/statefulsets/{NAME}'
         self.values, self.keys, self.cluster_id = {'image': {'repository': 'registry.example.com/actor-etcd'}}, [], None
@@ -28,28 +28,14 @@ class Release:
         return run(os.environ['HELM'], '--kubeconfig', self.api.kubeconfig, '--namespace', self.namespace, *arguments,
                    env={'HOME': str(self.work)})
 
-    def apply(self, **values):
+    def apply(self, *flags, **values):
         (self.work / 'values.json').write_text(json.dumps({**self.values, **values}))
-        self.helm('upgrade', '--install', 'db', PACKAGING / 'chart', '--values', self.work / 'values.json', '--force-conflicts')
+        self.helm('upgrade', '--install', 'db', PACKAGING / 'chart', '--values', self.work / 'values.json', *flags)
         self.values.update(values)
 
     def follow(self, page, heading, number, answer=''):
-        """Runs a page's shell block. Without a kubelet, a function stands in for 'kubectl exec POD -c etcd --'."""
-        text = (PACKAGING.parents[1] / 'docs/operating' / page).read_text()
-        section = text.split(f'\n## {heading}\n')[1].split('\n## ')[0]
-        indent, block = re.findall(r'^( *)```sh\n(.*?)```', section, re.M | re.S)[number]
-        directories = [str(Path(os.environ[program]).parent) for program in ('HELM', 'KUBECTL', 'ACTOR_ETCD_BINARY')]
-        variables = {
-            'PATH': ':'.join([*directories, '/usr/bin', '/bin']), 'HOME': self.work, 'KUBECONFIG': self.work / 'config',
-            'DOTNET_ROOT': os.environ['DOTNET_ROOT'], 'namespace': self.namespace}
-        if not variables['KUBECONFIG'].exists():
-            shutil.copy(self.api.kubeconfig, variables['KUBECONFIG'])
-            run('kubectl', 'config', 'set-context', '--current', '--namespace', self.namespace, env=variables)
-            (self.work / 'Host').symlink_to(PACKAGING.parent)
-        script = 'kubectl() { if [ "$1" = exec ]; then sh "$2.exec" "${@:6}"; else command kubectl "$@"; fi; }\n'
-        script += re.sub(f'^{indent}', '', block, flags=re.M)
-        output = run('bash', '-euo', 'pipefail', '-c', script, cwd=self.work, env=variables, input=answer)
-        if 'helm ' in block:
+        output = self.terminal.follow(page, heading, number, answer)
+        if self.helm('list', '--short').strip():
             self.values = json.loads(self.helm('get', 'values', 'db', '--output', 'json'))
         return output
 

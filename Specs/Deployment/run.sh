@@ -13,11 +13,7 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 [ "$(id -u)" -eq 0 ] || { echo "run.sh: the tests create network and mount namespaces; run as root" >&2; exit 1; }
 
-conda() {
-  local prefix=$root/.cache/conda/${1/=/-}
-  [ -d "$prefix/bin" ] || micromamba create -y -q -p "$prefix" -c conda-forge "$1" >&2
-  echo "$prefix/bin"
-}
+source "$root/Specs/Deployment/conda.sh"
 
 PROMTOOL=$("$root/Specs/Deployment/promtool.sh")
 "$PROMTOOL" check rules "$root/Host/packaging/chart/files/alerts.yaml"

@@ -8,10 +8,9 @@ import socket
 import ssl
 import sys
 import tempfile
-import urllib.request
 from pathlib import Path
 
-from clients import Client, Loop
+from clients import Client, Loop, metrics_at
 from control_plane import ADDRESS, ControlPlane, status_of
 from image import PACKAGING, Image, kill, run, spawn, until
 from node import background
@@ -91,7 +90,12 @@ def plain(release):
     release.check('scale down to one, with a pod that is down', 1)
     assert len(re.findall(r'^etcd_network_known_peers.* 1$', metrics(release.pod(0)), re.M)) == 1, 'removed members would raise an alert'
     release.node.powered_off.clear()
-    release.scale(3)
+
+    # The number of replicas now belongs to another manager than Helm.
+    refuses('.spec.replicas', release.apply)
+    release.apply(replicas=1)
+    refuses('.spec.replicas', release.apply, replicas=3)
+    release.apply('--force-conflicts', replicas=3)
     release.check('scale up on the volumes of removed members', 3)
 
 
@@ -311,9 +315,25 @@ def secured(release):
     password = release.node.secret('db-root')['password']
     (release.pod(0).volumes['auth'] / 'db-root.password').write_text('\ufefflive\r\n')
     until('the new password', lambda: Client(release.pod(1).address, trust, 'root', 'live').keys('/shop/'))
-    release.pod(0).execute(SCRIPT, 'ctl', 'user', 'list')
+    release.pod(0).execute('etcdctl', 'user', 'list')
+    shop = ['--user', 'shop:' + release.node.secret('db-shop')['password']]
+    refuses('permission denied', release.pod(0).execute, 'etcdctl', *shop, 'user', 'list')
+    release.pod(0).execute('etcdctl', '--password=live', f'--endpoints={NAME}.secured.svc.cluster.local:2379', 'user', 'list')
     (release.pod(0).volumes['auth'] / 'db-root.password').write_text(password)
     assert release.check('a password file changes in a running pod', 3) == members
+
+    def replace_pod_with(text):
+        release.api.call('PATCH', f'{release.node.path}/secrets/db-root', {'stringData': {'password': text}})
+        release.replace_pod(2)
+
+    release.power(2, False)
+    shutil.rmtree(release.pod(2).volumes['data'])
+    replace_pod_with('not applied yet')
+    release.power(2, True)
+    until('the pod to name the cause', lambda: release.pod(2).has_logged('waiting for a login'))
+    assert not re.search('delete|Recovery', release.pod(2).log.read_text())
+    replace_pod_with(password)
+    assert release.check('a pod without data waits for a valid password', 3) == members
 
     release.create_secret('db-report', {'password': 'a $(POD_NAME) "b'})
     users = {'report': {'passwordSecret': 'db-report', 'roles': ['all']}}
@@ -437,7 +457,7 @@ def takeover(release):
 
 
 def metrics(pod):
-    return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f'http://{pod.address}:2381/metrics', timeout=10).read().decode()
+    return metrics_at(pod.address)
 
 
 def certify(release, name, authority, extensions):

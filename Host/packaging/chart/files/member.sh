@@ -6,10 +6,11 @@
 #   member.sh stop                 the preStop hook: removes members after a scale-down, or waits until the stop is safe
 #   member.sh recover FLAG...      for operators: runs 'actor-etcd recover' to give this pod the data of a new cluster
 #   member.sh restore ARGUMENT...  the same with a command of etcdutl
-#   member.sh ctl ARGUMENT...      for operators: runs etcdctl with root's current password
 #
 # Empty volumes and silent peers look the same in a new cluster and in one that has lost volumes. So the right to create the cluster
 # comes from Kubernetes: it belongs to the one request that creates the ConfigMap STATEFULSET-bootstrapped.
+#
+# The image has only bash, coreutils, awk, curl, find and tar. It lacks grep and sed.
 set -euo pipefail
 
 # This script may create the data directory before the server does.
@@ -46,8 +47,10 @@ has_data() {
 
 # Whether the volume is a copy from another namespace. Its server would take the original's members for its peers.
 has_foreign_data() {
-  grep -qasF "://$POD_NAME.$STATEFULSET-peers." "$data/member/members" &&
-    ! grep -qaF "://$POD_NAME.$STATEFULSET-peers.$POD_NAMESPACE.svc." "$data/member/members"
+  local table own=://$POD_NAME.$STATEFULSET-peers.
+  [ -e "$data/member/members" ] || return 1
+  table=$(tr -cd '[:graph:]' < "$data/member/members")
+  [[ $table = *"$own"* && $table != *"$own$POD_NAMESPACE.svc."* ]]
 }
 
 # Calls the Kubernetes API and sets $status and $body. The status is 000 without a response.
@@ -74,20 +77,9 @@ record_bootstrap() {
       \"data\": {\"note\": \"While this ConfigMap exists, the pods of $STATEFULSET do not create an empty cluster.\"}}"
 }
 
-# Reads the password as the server does. The pod's variable is as old as the container, and may end with a line break.
-read_password() {
-  local password
-  [ -r "${ROOT_PASSWORD_FILE:-}" ] || return 0
-  password=$(< "$ROOT_PASSWORD_FILE")
-  password=${password#$'\xef\xbb\xbf'}
-  while [[ $password = *[$'\r\n'] ]]; do password=${password%?}; done
-  [ -z "$password" ] || export ETCDCTL_PASSWORD=$password
-}
-
 # Calls the cluster through its Service, which selects only ready members.
 ctl() {
-  read_password
-  ETCDCTL_ENDPOINTS=$SERVICE_URL etcdctl --dial-timeout=3s --command-timeout=5s "$@"
+  ETCDCTL_ENDPOINTS=$SERVICE_URL "${0%/*}/etcdctl" --dial-timeout=3s --command-timeout=5s "$@"
 }
 
 # Sets $members to lines of "ID NAME PEER_URLS", with "-" for the name of a member that has not started, or $error if it fails.
@@ -188,6 +180,19 @@ add_learner() {
   return 1
 }
 
+explain_wait() {
+  case $error in
+    *'authentication failed'* | *'user name is empty'* | *'permission denied'*)
+      log "waiting for a login: $error. The cluster is running, so keep its volumes." \
+        "Put root's current password into the Secret of auth.rootPasswordSecret; see 'Users' in docs/operating/helm.md"
+      ;;
+    *)
+      log "waiting for a quorum of the cluster: $error." \
+        "If its other pods cannot come back, or this is a new installation, see 'Recovery' in docs/operating/helm.md"
+      ;;
+  esac
+}
+
 start() {
   # The shell is process 1, which has no default action for signals.
   trap 'exit 0' TERM INT
@@ -216,8 +221,7 @@ start() {
       if has_data && [ -z "$is_removed" ]; then
         serve "$@" "$alone" --initial-cluster-state=existing
       fi
-      log "waiting for a quorum of the cluster: $error. If the cluster is gone, see 'Recovery' in docs/operating/helm.md." \
-        "To create an empty one, delete all of its volumes, the ConfigMap $record and then the pods"
+      explain_wait
     elif is_listed; then
       # The server decides whether to restart, recover its log, or quarantine the data of a removed member and join.
       serve "$@" --initial-cluster-state=existing --initial-cluster="$(awk -v url="$peer_url" -v name="$POD_NAME" '
@@ -313,6 +317,6 @@ create_data() {
 }
 
 case ${1:-} in
-  init | start | stop | recover | restore | ctl) "$@" ;;
-  *) fail "usage: member.sh init | start FLAG... | stop | recover FLAG... | restore ETCDUTL_ARGUMENT... | ctl ARGUMENT..." ;;
+  init | start | stop | recover | restore) "$@" ;;
+  *) fail "usage: member.sh init | start FLAG... | stop | recover FLAG... | restore ETCDUTL_ARGUMENT..." ;;
 esac

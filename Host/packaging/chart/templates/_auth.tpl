@@ -20,8 +20,8 @@
 
 {{/*
 Members read the file only when they start, so a change must restart them. A restart for a changed Secret lets Helm wait
-for the new password, and renews ETCDCTL_PASSWORD. The Secrets' versions stand for the passwords, because a checksum
-would let everyone who can read a pod test guesses.
+for the new password. The Secrets' versions stand for the passwords, because a checksum would let everyone who can read
+a pod test guesses.
 */}}
 {{- define "actor-etcd.authAnnotations" -}}
 {{- if .Values.auth.enabled -}}

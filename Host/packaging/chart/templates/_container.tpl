@@ -18,6 +18,12 @@ env:
   - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
   {{- /* .NET needs a home directory to verify certificates, and the user has no entry in /etc/passwd. */}}
   - {name: HOME, value: /tmp}
+  {{- /* For files/etcdctl.sh. Helm 4 refuses two variables of one name. */}}
+  {{- $hasPath := false }}
+  {{- range .Values.extraEnv }}{{ $hasPath = or $hasPath (eq .name "PATH") }}{{ end }}
+  {{- if not $hasPath }}
+  - {name: PATH, value: "/etc/etcd/scripts:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
+  {{- end }}
   - {name: STATEFULSET, value: {{ quote $name }}}
   - {name: PEER_DOMAIN, value: {{ quote $domain }}}
   - {name: PEER_SCHEME, value: {{ ternary "http" "https" (empty .Values.tls.peerSecret) }}}

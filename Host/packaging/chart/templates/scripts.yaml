@@ -5,3 +5,5 @@ metadata:
 data:
   member.sh: |
     {{- .Files.Get "files/member.sh" | nindent 4 }}
+  etcdctl: |
+    {{- .Files.Get "files/etcdctl.sh" | nindent 4 }}

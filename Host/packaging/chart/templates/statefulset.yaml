@@ -62,6 +62,9 @@ spec:
             {{- . | nindent 12 }}
           {{- end }}
           {{- include "actor-etcd.container" . | nindent 10 }}
+          # The server sizes its heap and its budgets when it starts, and would exceed a lower limit.
+          resizePolicy:
+            - {resourceName: memory, restartPolicy: RestartContainer}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
