@@ -51,6 +51,8 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
 
     internal sealed class Connection(StandbyHistory world, SimMember member, CancellationToken cancellationToken) : ISourceConnection
     {
+        private bool _hasWatch;
+
         private int Number { get; init; } = member.Cluster.Source.Connections;
 
         private bool IsAnonymous { get; init; }
@@ -128,6 +130,8 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
             var header = new Rpc.ResponseHeader { ClusterId = Source.ClusterId, MemberId = 99, Revision = view.Revision, RaftTerm = (ulong)Source.Term };
             return request switch
             {
+                Rpc.RangeRequest when _hasWatch && world.FailsProbe()
+                    => throw new GrpcCallException(StatusCode.Unavailable, EtcdErrors.LeaderChanged.Message),
                 Rpc.RangeRequest range when range.Revision > 0 && range.Revision < view.CompactRevision => throw Compacted(),
                 Rpc.RangeRequest => new Rpc.RangeResponse { Header = header },
                 Rpc.HashKVRequest hash when hash.Revision > 0 && hash.Revision < view.CompactRevision + (Source.IsOld ? 1 : 0) => throw Compacted(),
@@ -190,9 +194,10 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
             if (!request.RangeEnd.IsEmpty)
             {
                 member.Cluster.Watching();
+                _hasWatch = true;
             }
 
-            return new Events(this, request.StartRevision);
+            return new Events(this, request.StartRevision) { MayOverflow = _hasWatch && !request.Fragment };
         }
 
         private Parts Download()
@@ -220,6 +225,11 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
                 if (world.AreWatchesCut)
                 {
                     throw new GrpcCallException(StatusCode.Unavailable, "stream reset");
+                }
+
+                if (world.AreResponsesOversized && watch.MayOverflow)
+                {
+                    throw new GrpcCallException(StatusCode.ResourceExhausted, "the message is too large");
                 }
 
                 if (watch.IsStalled || watch.Next > view.Revision)
@@ -272,6 +282,8 @@ internal sealed class SimLink(StandbyHistory world, SimMember member) : ISourceC
             public long First { get; } = first;
 
             public long Next { get; set; } = first;
+
+            public bool MayOverflow { get; init; }
 
             public bool IsStalled { get; set; }
 

@@ -142,7 +142,8 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
 
     /// <summary>Continues from an earlier state, as a new cluster that has no alarms.</summary>
     /// <param name="bumps">With <c>--bump-revision</c> and <c>--mark-compacted</c>.</param>
-    public void Restore(Truth snapshot, bool bumps, bool keepsId)
+    /// <param name="keepsConnections">As behind a proxy, which continues its clients' watches.</param>
+    public void Restore(Truth snapshot, bool bumps, bool keepsId, bool keepsConnections = false)
     {
         (Restores, Disarms, _term) = (Restores + 1, Disarms + 1, 2);
         _clusterId += keepsId ? 0UL : 1;
@@ -162,7 +163,10 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
             }
         }
 
-        DropConnections();
+        if (!keepsConnections)
+        {
+            DropConnections();
+        }
     }
 
     /// <summary>For how long a copy at the revision has lacked an acknowledged write.</summary>

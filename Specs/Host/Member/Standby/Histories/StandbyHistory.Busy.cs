@@ -1,3 +1,5 @@
+using ActorEtcd.Messages;
+
 namespace ActorEtcd.Specs.Host.Member.Standby.Histories;
 
 /// <summary>A source that never stops writing, and that compacts several times during each download.</summary>
@@ -8,13 +10,20 @@ internal sealed partial class StandbyHistory
     private const int CompactionSeconds = 2;
     private const int DownloadSeconds = 4 * CompactionSeconds;
 
+    private int _failingProbes;
+
     public TimeSpan DownloadTime { get; private set; }
 
     public bool AreWatchesCut { get; private set; }
 
+    public bool AreResponsesOversized { get; private set; }
+
     public HashSet<object> OpenStreams { get; } = [];
 
     private bool HasFiles => Directory.EnumerateFiles(_directory).Any();
+
+    /// <summary>Whether the next read on the connection of a watch meets an election.</summary>
+    public bool FailsProbe() => _failingProbes > 0 && _failingProbes-- > 0;
 
     public void CopyBusySource(bool changesUsers, long historyMax = long.MaxValue)
     {
@@ -40,6 +49,60 @@ internal sealed partial class StandbyHistory
         RunBusy(CompactionSeconds);
         AreWatchesCut = false;
         RequireProgress(standby, 14 * DownloadSeconds, downloads: 2);
+        Finish();
+    }
+
+    public void ElectDuringFirstCopy()
+    {
+        var standby = StartLate(long.MaxValue);
+        _failingProbes = 2;
+        RequireProgress(standby, 2 * DownloadSeconds, downloads: 1);
+        Require(_failingProbes == 0, "script misses its case", "the watch was not probed");
+        Finish();
+    }
+
+    public void SendOversizedResponsesDuringFirstCopy()
+    {
+        var standby = StartLate(long.MaxValue);
+        AreResponsesOversized = true;
+        RequireProgress(standby, 14 * DownloadSeconds, downloads: 2);
+        AreResponsesOversized = false;
+        Finish();
+    }
+
+    public void ChangeUsersWhileGapIsClosed()
+    {
+        Source.PutAndBeat();
+        var standby = StartAndLoad();
+        Clock.Run(TimeSpan.FromSeconds(1));
+        Source.DropConnections();
+        Source.PutAndBeat();
+        Source.Compact(Source.Now.Revision);
+        standby.HasNoOutage = true;
+        RunBusy(2 * CompactionSeconds);
+        Source.AddUser();
+        RequireProgress(standby, 4 * DownloadSeconds, downloads: 3);
+        Finish();
+    }
+
+    public void RestoreDeletedUserBehindProxy()
+    {
+        Source.Administer(new AuthRequest.UserAdd("dismissed", "aGFzaA=="));
+        var backup = Source.Now;
+        Source.Administer(new AuthRequest.UserDelete("dismissed"));
+        Source.ReplaceEvent();
+        var standby = StartAndLoad();
+        Clock.Run(TimeSpan.FromSeconds(1));
+
+        // The events of the restored source then wait for the users, and do not reveal it.
+        standby.LoginRefusal = SimLink.LoginRefusals[0];
+        Clock.Run(TimeSpan.FromSeconds(6));
+        Source.Restore(backup, bumps: false, keepsId: true, keepsConnections: true);
+        RunBusy(2 * CompactionSeconds);
+        standby.LoginRefusal = null;
+        RunBusy(4 * DownloadSeconds);
+        Require(standby.Auth.FindUser("dismissed") is null, "standby takes a restored source's users", "dismissed");
+        Require(standby.Phase == StandbyPhase.Diverged, "restore is not reported", $"{standby.Phase}");
         Finish();
     }
 

@@ -48,6 +48,22 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
         => CheckAsync(isOldEtcd: false, static run => run.LoseWatchDuringFirstCopy());
 
     [Fact]
+    public Task First_copy_that_ends_during_an_election_at_the_source_is_kept()
+        => CheckAsync(isOldEtcd: false, static run => run.ElectDuringFirstCopy());
+
+    [Fact]
+    public Task First_copy_whose_watch_meets_an_oversized_response_is_repeated_once_with_fragments()
+        => CheckAsync(isOldEtcd: false, static run => run.SendOversizedResponsesDuringFirstCopy());
+
+    [Fact]
+    public Task Users_that_change_while_a_gap_is_closed_are_copied_without_diverging()
+        => CheckAsync(isOldEtcd: false, static run => run.ChangeUsersWhileGapIsClosed());
+
+    [Fact]
+    public Task Source_that_is_restored_behind_a_proxy_does_not_bring_back_a_deleted_user()
+        => CheckAsync(isOldEtcd: false, static run => run.RestoreDeletedUserBehindProxy());
+
+    [Fact]
     public Task Backlog_beyond_the_memory_quota_is_compacted_on_the_way()
         => CheckAsync(isOldEtcd: false, static run => run.CopyBusySource(changesUsers: true, historyMax: 30));
 
