@@ -9,6 +9,8 @@ namespace ActorEtcd.Specs.Persistence.Actors.Store;
 
 public sealed class PurgeSpec
 {
+    private static readonly string[] Garbage = [.. Enumerable.Repeat("overwritten", 8)];
+
     [LinuxFact("mapped segments")]
     public void Purge_of_a_tombstone_ends_although_an_older_put_is_compacted_meanwhile()
     {
@@ -35,6 +37,47 @@ public sealed class PurgeSpec
         Assert.DoesNotContain(corrupt, store.Segments);
         var everything = new RangeRequest { Key = new byte[1], RangeEnd = new byte[1] };
         Assert.Equal(4, store.Publish(1, 1).View.Range(everything).Count);
+    }
+
+    [LinuxFact("mapped segments")]
+    public void Purge_of_a_tombstone_is_refused_once_its_rewrite_has_begun_without_the_older_put()
+    {
+        using var directory = new TempDir();
+        var storage = new FileSegmentStorage(directory.Path);
+        var store = new MvccStore(storage, new AllLeases(), new() { SegmentCapacity = 4096 });
+        Put(store, "deleted", "a", "b", "c", "d").Seal();
+        var corrupt = Put(store, Garbage);
+        var tombstone = corrupt.Length;
+        store.DeleteRange(new DeleteRangeRequest("deleted"));
+        Put(store, "last").Seal();
+        Compact(store);
+        var info = storage.Flush(store.Capture()).Segments[1];
+
+        store.RewriteSlice(1);
+        Invert((FileSegment)corrupt, tombstone + RecordFrame.HeaderSize);
+
+        Assert.False(store.TryPurge(info.Id, new SegmentRepair(info, storage.ReadDamaged(info)!).Gaps));
+    }
+
+    [LinuxFact("mapped segments")]
+    public void Purge_of_a_tombstone_is_refused_once_its_rewrite_has_copied_the_older_put()
+    {
+        using var directory = new TempDir();
+        var storage = new FileSegmentStorage(directory.Path);
+        var store = new MvccStore(storage, new AllLeases(), new() { SegmentCapacity = 4096 });
+        Put(store, ["deleted", .. Garbage]).Seal();
+        var corrupt = Put(store, Garbage);
+        Compact(store);
+        var tombstone = corrupt.Length;
+        store.DeleteRange(new DeleteRangeRequest("deleted"));
+        Put(store, "last").Seal();
+        var info = storage.Flush(store.Capture()).Segments[1];
+
+        store.RewriteSlice(1);
+        Compact(store);
+        Invert((FileSegment)corrupt, tombstone + RecordFrame.HeaderSize);
+
+        Assert.False(store.TryPurge(info.Id, new SegmentRepair(info, storage.ReadDamaged(info)!).Gaps));
     }
 
     private static Segment Put(MvccStore store, params string[] keys)
