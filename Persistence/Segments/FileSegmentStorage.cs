@@ -9,7 +9,7 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorEtcd.Persistence.Segments;
 
 /// <summary>Segments as files of one directory, named by their numbers.</summary>
-internal sealed class FileSegmentStorage : ISegmentStorage
+internal sealed partial class FileSegmentStorage : ISegmentStorage
 {
     public const string Extension = ".seg";
     public const string PartExtension = ".part";
@@ -30,13 +30,8 @@ internal sealed class FileSegmentStorage : ISegmentStorage
     private readonly string _directory;
     private readonly Action<SafeFileHandle> _flush;
     private readonly ConcurrentDictionary<long, FileSegment> _segments = new();
-    private readonly ConcurrentDictionary<long, SegmentInfo> _received = new();
     private readonly ConcurrentDictionary<long, bool> _dropped = new();
-    private readonly HashSet<long> _reserved = [];
     private readonly Lock _flushing = new();
-
-    /// <summary>Makes a reservation atomic with the decision to delete. Never held during I/O.</summary>
-    private readonly Lock _reserving = new();
     private long _lastId;
 
     /// <summary>Files were created since the last directory fsync, possibly by a flush that then failed. Guarded by the lock.</summary>
@@ -147,72 +142,6 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         var found = _segments.TryGetValue(id, out var file);
         segment = file;
         return found;
-    }
-
-    public bool TryFindSame(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own)
-    {
-        lock (_reserving)
-        {
-            own = _received.Values.FirstOrDefault(info.HasSameContent) ?? _segments.Values
-                .Where(segment => segment.FlushedCrc == info.Crc && IsReusable(segment))
-                .Select(static segment => SegmentInfos.Of(segment, segment.FlushedCrc))
-                .FirstOrDefault(info.HasSameContent);
-            return own is not null;
-        }
-    }
-
-    public bool TryReserve(SegmentInfo info, [NotNullWhen(true)] out SegmentInfo? own)
-    {
-        lock (_reserving)
-        {
-            if (TryFindSame(info, out own))
-            {
-                _reserved.Add(own.Id);
-            }
-
-            return own is not null;
-        }
-    }
-
-    public void Release(long id)
-    {
-        lock (_reserving)
-        {
-            _reserved.Remove(id);
-        }
-
-        try
-        {
-            if (_received.TryRemove(id, out _))
-            {
-                Delete(id, spills: false);
-            }
-        }
-        catch (SegmentWriteException)
-        {
-            // No manifest names it, so the next start deletes it.
-        }
-    }
-
-    public ReadOnlyMemory<byte> FindPrefix(SegmentInfo remote)
-    {
-        foreach (var (_, segment) in _segments)
-        {
-            var length = segment.FlushedLength;
-            var wasGrowing = !segment.IsSealed || length < segment.Length;
-            if (wasGrowing && segment.MinRevision == remote.MinRevision && length > 0 && length <= remote.Length)
-            {
-                return segment.Slice(0, length);
-            }
-        }
-
-        return default;
-    }
-
-    public long? FreeBytes(long wanted)
-    {
-        var free = Files.FreeBytes(_directory);
-        return free < wanted && Sweeper.ReleaseDeletedFiles() ? Files.FreeBytes(_directory) : free;
     }
 
     public StoreManifest Flush(StoreManifest manifest)
@@ -388,12 +317,6 @@ internal sealed class FileSegmentStorage : ISegmentStorage
         });
     }
 
-    public ISegmentReceiver Receive(SegmentInfo remote)
-    {
-        var id = Interlocked.Increment(ref _lastId);
-        return new FileSegmentReceiver(Files, remote with { Id = id }, PathOf(id), info => _received[info.Id] = info);
-    }
-
     internal static void Writing(string path, Action write)
     {
         try
@@ -431,12 +354,6 @@ internal sealed class FileSegmentStorage : ISegmentStorage
                 }
             }
         }
-    }
-
-    private bool IsReusable(FileSegment segment)
-    {
-        var mayBeDeleted = _dropped.ContainsKey(segment.Id) && !_reserved.Contains(segment.Id);
-        return segment.MayBeNamed && segment.IsSealed && segment.FlushedLength == segment.Length && !mayBeDeleted;
     }
 
     private List<long> DroppedExcept(StoreManifest manifest)
