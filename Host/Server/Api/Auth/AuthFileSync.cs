@@ -17,6 +17,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
 {
     private bool _isRegistered;
     private bool _wantsRecord;
+    private bool _wasOrphaned;
     private string[] _problems = [];
 
     private bool HasRecord => !cluster.Auth.Declarations.IsEmpty;
@@ -70,6 +71,22 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
             await RunAsync(DeclarationStep.Reload, changed);
             file.AppliedPasswords = passwords;
         }
+
+        WarnIfOrphaned();
+    }
+
+    // A rollback that removes the only member with the new file restarts no other one.
+    private void WarnIfOrphaned()
+    {
+        var isOrphaned = DeclarationRecord.DecodeFile(cluster.Auth.Declarations.Memory)
+            .Trimmed([cluster.Self, .. cluster.Members]).IsOrphaned;
+        if (isOrphaned && !_wasOrphaned)
+        {
+            logger.LogWarning("no member has the current --auth-file, whose users and roles still apply; "
+                + "write the file that you want to a member's host again, and restart that member");
+        }
+
+        _wasOrphaned = isOrphaned;
     }
 
     private async Task<bool> MayRegisterAsync(ImmutableDictionary<string, string> applied, bool hasChange)
@@ -92,7 +109,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
     }
 
     private DeclarationPlanner PlannerOf(ImmutableDictionary<string, string> passwords)
-        => new(file, passwords, cluster.Self, bcrypt);
+        => new(file, passwords, cluster.Self, bcrypt, cluster.Now.ToUnixTimeMilliseconds());
 
     private async Task RunAsync(DeclarationStep step, ImmutableDictionary<string, string> passwords)
     {

@@ -13,17 +13,38 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
     public bool HasLaggingMember
         => Versions.Any(version => !version.Members.IsEmpty && version.Fingerprint != Versions[0].Fingerprint);
 
+    /// <summary>Whether no member has the current version: they were removed, or the cluster was restored.</summary>
+    public bool IsOrphaned => Versions is [{ Members.IsEmpty: true }, ..];
+
     public bool IsCurrentAt(MemberId member) => Versions is [var current, ..] && current.Members.Contains(member);
 
     public bool Knows(MemberId member) => Versions.Any(version => version.Members.Contains(member));
 
     /// <summary>
     /// The versions that the member's value must be compared with: its own and the newer ones, or all for a new member.
-    /// One in between shows that its host got a change and missed the next. Any other value is a change, even a
-    /// return to an earlier one.
+    /// One in between shows that its host got a change and missed the next. Any other value may be a change,
+    /// even a return to an earlier one.
     /// </summary>
     public IEnumerable<DeclaredVersion> CandidatesFor(MemberId member)
         => Versions.Take(Versions.TakeWhile(version => !version.Members.Contains(member)).Count() + 1);
+
+    /// <summary>Whether a member's value is to replace the current version.</summary>
+    /// <param name="known">The candidate that has this value; null if none has.</param>
+    /// <param name="writtenAt">When the member's host got the value.</param>
+    /// <param name="now">The time on that host.</param>
+    public bool IsSupersededBy(DeclaredVersion? known, long writtenAt, long now)
+    {
+        if (Versions is not [var current, ..])
+        {
+            return true;
+        }
+
+        // One host's fast clock must not keep the others from changing anything.
+        var currentAt = current.WrittenAt <= now ? current.WrittenAt : 0;
+        return known is null
+            ? writtenAt >= currentAt
+            : IsOrphaned && writtenAt > currentAt && !ReferenceEquals(known, current);
+    }
 
     /// <summary>Records that the member has one of the versions.</summary>
     public DeclarationHistory With(MemberId member, DeclaredVersion known) => new(
@@ -35,9 +56,9 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
     ]);
 
     /// <summary>Records that the member has a new version. The first version is always the current one.</summary>
-    public DeclarationHistory WithNew(MemberId member, Bytes fingerprint, bool supersedes)
+    public DeclarationHistory WithNew(MemberId member, Bytes fingerprint, long writtenAt, bool supersedes)
     {
-        var added = new DeclaredVersion(fingerprint, []);
+        var added = new DeclaredVersion(fingerprint, [], writtenAt);
         var position = supersedes || Versions.IsEmpty ? 0 : 1;
         return new DeclarationHistory(Versions.Insert(position, added)).With(member, added);
     }
@@ -52,4 +73,5 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
 
 /// <param name="Fingerprint">The digest of an auth file, or the bcrypt hash of a password.</param>
 /// <param name="Members">Those that had this version last.</param>
-internal sealed record DeclaredVersion(Bytes Fingerprint, ImmutableSortedSet<MemberId> Members);
+/// <param name="WrittenAt">The <see cref="WriteTime"/> of the file that brought it.</param>
+internal sealed record DeclaredVersion(Bytes Fingerprint, ImmutableSortedSet<MemberId> Members, long WrittenAt);

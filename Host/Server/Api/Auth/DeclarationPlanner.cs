@@ -18,8 +18,9 @@ internal enum DeclarationStep
 
 /// <summary>Decides what one member's auth file makes of the users, the roles and their record.</summary>
 /// <param name="passwords">The passwords that the step concerns, by user.</param>
+/// <param name="now">In Unix milliseconds.</param>
 internal sealed class DeclarationPlanner(
-    AuthFile file, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt)
+    AuthFile file, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt, long now)
 {
     // A conflict with another member repeats the plan, which must then be quick.
     private readonly Dictionary<(Bytes Hash, string Password), bool> _comparisons = [];
@@ -30,11 +31,11 @@ internal sealed class DeclarationPlanner(
         DeclarationStep step, AuthState auth, MemberId[] members)
     {
         List<string> warnings = [];
-        var record = WithFile(DeclarationRecord.Decode(auth.Declarations.Memory), step);
+        var record = WithFile(DeclarationRecord.Decode(auth.Declarations.Memory).Trimmed(members), step);
         var isCurrent = record.File.IsCurrentAt(self);
         if (!isCurrent && step != DeclarationStep.Register)
         {
-            warnings.Add("another member has applied a newer --auth-file, so this member applies only changed "
+            warnings.Add("the cluster has applied a newer --auth-file, so this member applies only changed "
                 + "passwords; restart it with the current file, or with a new one");
         }
 
@@ -75,14 +76,17 @@ internal sealed class DeclarationPlanner(
 
     private DeclarationRecord WithFile(DeclarationRecord record, DeclarationStep step)
     {
-        if (record.File.CandidatesFor(self).FirstOrDefault(version => version.Fingerprint == file.Digest) is { } known)
-        {
-            record = record with { File = record.File.With(self, known) };
-            return record.File.IsCurrentAt(self) ? WithNames(record) : record;
-        }
+        var history = record.File;
+        var known = history.CandidatesFor(self).FirstOrDefault(version => version.Fingerprint == file.Digest);
+        var supersedes = step == DeclarationStep.Start && history.IsSupersededBy(known, file.WrittenAt, now);
+        history = known is not null && !supersedes
+            ? history.With(self, known)
+            : history.WithNew(self, file.Digest, file.WrittenAt, supersedes);
 
-        var supersedes = step == DeclarationStep.Start;
-        return WithNames(record with { File = record.File.WithNew(self, file.Digest, supersedes) });
+        // A registering member has applied its file, so those names are declared even if another file is current.
+        var isApplied = history.IsCurrentAt(self) || (known is null && step == DeclarationStep.Register);
+        record = record with { File = history };
+        return isApplied ? WithNames(record) : record;
     }
 
     private DeclarationRecord WithNames(DeclarationRecord record) => record with
@@ -98,10 +102,12 @@ internal sealed class DeclarationPlanner(
         {
             // Beside a superseded file, a password is a change only if the member is known to have had another.
             var history = record.Passwords.GetValueOrDefault(name, DeclarationHistory.Empty);
-            var supersedes = step != DeclarationStep.Register && (record.File.IsCurrentAt(self) || history.Knows(self));
-            history = await FindAsync(history, passwords[name]) is { } known
+            var mayChange = step != DeclarationStep.Register && (record.File.IsCurrentAt(self) || history.Knows(self));
+            var (known, writtenAt) = (await FindAsync(history, passwords[name]), file.PasswordWrittenAt(name));
+            var supersedes = mayChange && history.IsSupersededBy(known, writtenAt, now);
+            history = known is not null && !supersedes
                 ? history.With(self, known)
-                : history.WithNew(self, await HashAsync(name, auth), supersedes);
+                : history.WithNew(self, await HashAsync(name, auth), writtenAt, supersedes);
             record = record with { Passwords = record.Passwords.SetItem(name, history) };
         }
 
@@ -121,7 +127,7 @@ internal sealed class DeclarationPlanner(
             }
             else if (!record.Passwords[user.Name].IsCurrentAt(self))
             {
-                warnings.Add($"another member has applied a newer password of the user {user.Name}, which stays; "
+                warnings.Add($"the cluster has applied a newer password of the user {user.Name}, which stays; "
                     + "put that or a new one into this member's password file");
             }
             else if (await HashAsync(user.Name, auth) is var hash && hash != user.PasswordHash)
@@ -135,15 +141,14 @@ internal sealed class DeclarationPlanner(
 
     private DeclarationRecord Trimmed(DeclarationRecord record, AuthState auth, MemberId[] members)
     {
-        var files = record.File.Trimmed(members);
+        record = record.Trimmed(members);
 
         // A dropped user's passwords are needed for as long as a member's file may still declare that user.
-        var isSettled = files.IsCurrentAt(self) && !files.HasLaggingMember;
+        var isSettled = record.File.IsCurrentAt(self) && !record.File.HasLaggingMember;
         var dropped = isSettled ? record.Passwords.Keys.Except(file.Users.Select(static user => user.Name)) : [];
         return new(
-            files,
-            record.Passwords.RemoveRange(dropped).ToImmutableSortedDictionary(
-                static password => password.Key, password => password.Value.Trimmed(members), NameOrder.Instance),
+            record.File,
+            record.Passwords.RemoveRange(dropped),
             record.Users.Intersect(auth.Users.Keys),
             record.Roles.Intersect(auth.Roles.Keys));
     }

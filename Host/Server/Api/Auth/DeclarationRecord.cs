@@ -19,10 +19,21 @@ internal sealed record DeclarationRecord(
 {
     /// <exception cref="MalformedMessageException">The bytes are not a record.</exception>
     public static DeclarationRecord Decode(ProtoFields fields) => new(
-        new(fields.Messages(1, ReadVersion)),
+        DecodeFile(fields),
         fields.Messages(2, ReadPassword).ToImmutableSortedDictionary(NameOrder.Instance),
         fields.Strings(3).ToImmutableSortedSet(NameOrder.Instance),
         fields.Strings(4).ToImmutableSortedSet(NameOrder.Instance));
+
+    /// <summary>Decodes only <see cref="File"/>.</summary>
+    public static DeclarationHistory DecodeFile(ProtoFields fields) => new(fields.Messages(1, ReadVersion));
+
+    /// <inheritdoc cref="DeclarationHistory.Trimmed"/>
+    public DeclarationRecord Trimmed(MemberId[] members) => this with
+    {
+        File = File.Trimmed(members),
+        Passwords = Passwords.ToImmutableSortedDictionary(
+            static password => password.Key, password => password.Value.Trimmed(members), NameOrder.Instance),
+    };
 
     public byte[] Encode()
     {
@@ -37,8 +48,8 @@ internal sealed record DeclarationRecord(
     private static KeyValuePair<string, DeclarationHistory> ReadPassword(ProtoFields fields)
         => new(fields.String(1), new(fields.Messages(2, ReadVersion)));
 
-    private static DeclaredVersion ReadVersion(ProtoFields fields)
-        => new(fields.Bytes(1), [.. fields.Messages(2, static member => new MemberId(member.UInt64(1)))]);
+    private static DeclaredVersion ReadVersion(ProtoFields fields) => new(
+        fields.Bytes(1), [.. fields.Messages(2, static member => new MemberId(member.UInt64(1)))], fields.Int64(3));
 
     private static void Write(ProtoBuffer writer, KeyValuePair<string, DeclarationHistory> password)
     {
@@ -50,5 +61,6 @@ internal sealed record DeclarationRecord(
     {
         writer.Bytes(1, version.Fingerprint.Span);
         writer.Messages(2, version.Members, static (nested, member) => nested.UInt64(1, member.Value));
+        writer.Int64(3, version.WrittenAt);
     }
 }

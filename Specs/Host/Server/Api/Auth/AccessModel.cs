@@ -24,6 +24,11 @@ internal sealed record ModelFile(
         => $"{{'{grant.Key.Split(' ')[0]}': '{grant.Key.Split(' ')[1]}', 'access': '{grant.Value}'}}";
 }
 
+/// <summary>A member's file or password.</summary>
+/// <param name="At">When its host got it.</param>
+/// <param name="Members">All that the cluster has.</param>
+internal sealed record Offer(ulong Member, string Value, long At, IReadOnlyList<ulong> Members);
+
 /// <summary>Who may do what, by the rules of the manual. It keeps passwords and files in plain text.</summary>
 internal sealed record AccessModel
 {
@@ -41,30 +46,30 @@ internal sealed record AccessModel
 
     private ImmutableHashSet<string> DeclaredNames { get; init; } = [];
 
-    public bool IsStale(ulong member, ModelFile file) => File.IsStale(member, file.Json);
+    public bool IsStale(Offer file) => File.IsStale(file);
 
     public bool Allows(string user, string access, string key) => Users[user].Roles.Any(role => role == "root"
         || Roles[role].Any(grant => grant.Value.Contains(access, StringComparison.Ordinal)
             && (grant.Key == $"key {key}" || grant.Key == $"prefix {key[0]}")));
 
     /// <param name="passwords">At a start, all that are readable; otherwise those that have changed.</param>
-    public AccessModel Apply(
-        ulong member, ModelFile file, Dictionary<string, string> passwords, bool isStart, List<ulong> members)
+    public AccessModel Apply(Offer offer, ModelFile file, Dictionary<string, Offer> passwords, bool isStart)
     {
-        var next = this with { File = File.Offer(member, file.Json) };
-        if (!IsStale(member, file))
+        var isCurrent = isStart ? !IsStale(offer) : File.Seen[^1] == offer.Value;
+        var next = this with { File = isCurrent ? File.Take(offer) : File.Note(offer) };
+        if (isCurrent)
         {
             next = next with { DeclaredNames = DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys) };
             next = isStart ? next.WithGrants(file) : next;
-            next = passwords.Aggregate(next, (model, one) => model.WithPassword(member, one.Key, one.Value));
-            if (members.All(one => (next.File.LastOf(one) ?? file.Json) == file.Json))
+            next = passwords.Aggregate(next, static (model, one) => model.WithPassword(one.Key, one.Value));
+            if (offer.Members.All(one => (next.File.LastOf(one) ?? file.Json) == file.Json))
             {
                 next = next with { Passwords = next.Passwords.RemoveRange(Passwords.Keys.Except(file.Users.Keys)) };
             }
         }
         else
         {
-            next = passwords.Aggregate(next, (model, one) => model.WithChangedPassword(member, one.Key, one.Value));
+            next = passwords.Aggregate(next, static (model, one) => model.WithChangedPassword(one.Key, one.Value));
         }
 
         return next with { DeclaredNames = next.DeclaredNames.Intersect(next.Users.Keys.Concat(next.Roles.Keys)) };
@@ -98,29 +103,30 @@ internal sealed record AccessModel
         return next;
     }
 
-    private AccessModel WithPassword(ulong member, string user, string password)
+    private AccessModel WithPassword(string user, Offer password)
     {
         var history = Passwords.GetValueOrDefault(user, new());
-        var applies = !history.IsStale(member, password) && Users.ContainsKey(user);
+        var isStale = history.IsStale(password);
+        var applies = !isStale && Users.ContainsKey(user);
         return this with
         {
-            Passwords = Passwords.SetItem(user, history.Offer(member, password)),
-            Users = applies ? Users.SetItem(user, (password, Users[user].Roles)) : Users,
+            Passwords = Passwords.SetItem(user, isStale ? history.Note(password) : history.Take(password)),
+            Users = applies ? Users.SetItem(user, (password.Value, Users[user].Roles)) : Users,
         };
     }
 
     /// <summary>Beside a superseded file, only a change of a declared password counts.</summary>
-    private AccessModel WithChangedPassword(ulong member, string user, string password)
+    private AccessModel WithChangedPassword(string user, Offer password)
     {
         if (!Passwords.TryGetValue(user, out var history) || Users.GetValueOrDefault(user).Password is null)
         {
             return this;
         }
 
-        var isNews = !history.IsStale(member, password) && password != history.Seen[^1];
-        return isNews && history.LastOf(member) is not null
-            ? WithPassword(member, user, password)
-            : this with { Passwords = Passwords.SetItem(user, history.Note(member, password)) };
+        var isNews = !history.IsStale(password) && password.Value != history.Seen[^1];
+        return isNews && history.LastOf(password.Member) is not null
+            ? WithPassword(user, password)
+            : this with { Passwords = Passwords.SetItem(user, history.Note(password)) };
     }
 
     private sealed record History
@@ -130,27 +136,35 @@ internal sealed record AccessModel
         /// <summary>Positions in <see cref="Seen"/>.</summary>
         private ImmutableDictionary<ulong, int> Last { get; init; } = ImmutableDictionary<ulong, int>.Empty;
 
+        private long CurrentAt { get; init; }
+
         public string? LastOf(ulong member) => Last.TryGetValue(member, out var last) ? Seen[last] : null;
 
-        public bool IsStale(ulong member, string value)
-            => value != Seen.LastOrDefault() && Seen.Skip(Last.GetValueOrDefault(member)).Contains(value);
+        public bool IsStale(Offer offer)
+        {
+            var hasHolder = offer.Members.Any(member => Last.GetValueOrDefault(member, -1) == Seen.Count - 1);
+            return offer.Value != Seen.LastOrDefault()
+                && (HasSeen(offer) ? hasHolder || offer.At <= CurrentAt : offer.At < CurrentAt);
+        }
 
-        public History Offer(ulong member, string value) => IsStale(member, value) || value == Seen.LastOrDefault()
-            ? Note(member, value)
-            : (this with { Seen = Seen.Add(value) }).Note(member, value);
+        public History Take(Offer offer) => offer.Value == Seen.LastOrDefault()
+            ? Note(offer)
+            : (this with { Seen = Seen.Add(offer.Value), CurrentAt = offer.At }).Note(offer);
 
         /// <summary>Supersedes nothing. An unknown value counts as the one before the current.</summary>
-        public History Note(ulong member, string value)
+        public History Note(Offer offer)
         {
-            if (Seen.Contains(value))
+            if (HasSeen(offer))
             {
-                return this with { Last = Last.SetItem(member, Seen.LastIndexOf(value)) };
+                return this with { Last = Last.SetItem(offer.Member, Seen.LastIndexOf(offer.Value)) };
             }
 
             var current = Seen.Count - 1;
             var moved = Last.ToImmutableDictionary(
                 static last => last.Key, last => last.Value == current ? current + 1 : last.Value);
-            return new() { Seen = Seen.Insert(current, value), Last = moved.SetItem(member, current) };
+            return this with { Seen = Seen.Insert(current, offer.Value), Last = moved.SetItem(offer.Member, current) };
         }
+
+        private bool HasSeen(Offer offer) => Seen.Skip(Last.GetValueOrDefault(offer.Member)).Contains(offer.Value);
     }
 }

@@ -27,7 +27,9 @@ public sealed class AuthFileSyncSpec : IDisposable
 
     private readonly TempDir _dir = new();
     private readonly SimAuthCluster _cluster = new();
+    private readonly Dictionary<string, long> _writeTimes = [];
     private readonly ITestOutputHelper _output;
+    private long _clock;
 
     public AuthFileSyncSpec(ITestOutputHelper output)
     {
@@ -98,17 +100,93 @@ public sealed class AuthFileSyncSpec : IDisposable
         Assert.Null(_cluster.Auth.FindUser("ci"));
     }
 
+    [Fact]
+    public async Task Host_that_is_put_back_to_an_earlier_image_brings_back_no_user_or_password()
+    {
+        await StartAsync(3, Old);
+        var image = _clock;
+        await StartAsync(3, New);
+        _cluster.Apply(new AuthRequest.UserDelete("ci"));
+
+        await StartAsync(3, Old, writtenAt: image);
+
+        Assert.Equal((null, true), (_cluster.Auth.FindUser("ci"), HasPassword("root", "2")));
+    }
+
+    [Fact]
+    public async Task File_that_was_never_applied_does_not_undo_one_that_was_written_later()
+    {
+        await StartAsync(3, Pruning);
+        var pushed = _clock;
+        await StartAsync(1, "{'prune': true, 'users': {'root': {}, 'app': {}}}");
+
+        await StartAsync(3, "{'prune': true, 'users': {'root': {}, 'ci': {}}}", writtenAt: pushed);
+
+        Assert.Equal(["app", "root"], _cluster.Auth.Users.Keys);
+    }
+
+    [Fact]
+    public async Task File_from_a_host_with_a_fast_clock_can_be_superseded()
+    {
+        _cluster.Now = DateTimeOffset.FromUnixTimeMilliseconds(1000);
+        await StartAsync(1, Old, writtenAt: 1001);
+
+        await StartAsync(3, Pruning);
+
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [Fact]
+    public async Task Restored_cluster_applies_a_return_to_an_earlier_file_that_its_snapshot_lacks()
+    {
+        await StartAsync(1, Pruning);
+        await StartAsync(1, "{'users': {'root': {'passwordFile': 'two'}, 'ci': {'roles': ['root']}}}");
+        _cluster.Members.Clear();
+
+        await StartAsync(4, Pruning);
+
+        Assert.Equal((null, true), (_cluster.Auth.FindUser("ci"), HasPassword("root", "1")));
+    }
+
+    [Fact]
+    public async Task Removal_of_the_only_member_with_the_current_file_is_reported_once_and_a_restart_revokes()
+    {
+        var member = await StartAsync(1, Pruning);
+        await StartAsync(3, Old);
+        await member.RefreshAsync();
+        Assert.False(_cluster.Log.Has(LogLevel.Warning, "no member has the current"));
+
+        _cluster.Members.Remove(3);
+        await member.RefreshAsync();
+        await member.RefreshAsync();
+        Assert.Single(_cluster.Log.Lines, line => line.Text.StartsWith("no member has", StringComparison.Ordinal));
+
+        await StartAsync(1, Pruning);
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [LinuxFact("the change time of an inode")]
+    public void Write_time_of_a_file_with_a_preserved_modification_time_is_its_arrival()
+    {
+        var earlier = WriteTime.Of(Write("earlier", ""));
+        var restored = Write("restored", "");
+        File.SetLastWriteTimeUtc(restored, DateTime.UnixEpoch);
+
+        Assert.InRange(WriteTime.Of(restored), Math.Max(earlier, 1), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Password_can_be_changed_after_the_only_member_with_the_current_file_has_left(bool restarts)
     {
         var member = await StartAsync(1, Old);
+        var before = _clock;
         await StartAsync(3, Pruning);
         _cluster.Members.Remove(3);
 
         Write("one", "rotated");
-        await (restarts ? StartAsync(1, Old) : member.RefreshAsync());
+        await (restarts ? StartAsync(1, Old, writtenAt: before) : member.RefreshAsync());
 
         Assert.True(HasPassword("root", "rotated"));
         Assert.Null(_cluster.Auth.FindUser("ci"));
@@ -220,7 +298,7 @@ public sealed class AuthFileSyncSpec : IDisposable
     [InlineData("\uFEFFpw\r\n", "utf-16")]
     public async Task Password_file_as_an_editor_saves_it_gives_the_password(string text, string encoding)
     {
-        await File.WriteAllBytesAsync(Path.Combine(_dir.Path, "app"), Encoding.GetEncoding(encoding).GetBytes(text));
+        await File.WriteAllBytesAsync(Write("app", ""), Encoding.GetEncoding(encoding).GetBytes(text));
         await StartAsync(1, WithApp);
         Assert.True(HasPassword("app", "pw"));
     }
@@ -296,8 +374,9 @@ public sealed class AuthFileSyncSpec : IDisposable
         };
         Assert.Equal(expected.ToByteArray(), _cluster.Auth.Declarations.ToArray());
 
-        static Proto.DeclaredVersion VersionOf(byte[] fingerprint) => new()
+        Proto.DeclaredVersion VersionOf(byte[] fingerprint) => new()
         {
+            WrittenAt = _clock,
             Fingerprint = ByteString.CopyFrom(fingerprint),
             Members = { new Proto.DeclaringMember { Id = 3 } },
         };
@@ -314,8 +393,13 @@ public sealed class AuthFileSyncSpec : IDisposable
         return running;
     }
 
-    private Task<AuthFileSync> StartAsync(int member, string json)
-        => _cluster.StartAsync((ulong)member, Write("auth.json", json.Replace('\'', '"')));
+    /// <param name="writtenAt">When the host got the file, if that was not just now.</param>
+    private Task<AuthFileSync> StartAsync(int member, string json, long? writtenAt = null)
+    {
+        var path = Write("auth.json", json.Replace('\'', '"'));
+        _writeTimes[path] = writtenAt ?? _writeTimes[path];
+        return _cluster.StartAsync((ulong)member, path, name => _writeTimes[name]);
+    }
 
     private bool HasPassword(string user, string password)
         => Bcrypt.IsOf(_cluster.Auth.Users[user].PasswordHash, Encoding.UTF8.GetBytes(password));
@@ -324,6 +408,7 @@ public sealed class AuthFileSyncSpec : IDisposable
     {
         var path = Path.Combine(_dir.Path, name);
         File.WriteAllText(path, text);
+        _writeTimes[path] = ++_clock;
         return path;
     }
 }
