@@ -5,6 +5,7 @@ using ActorEtcd.Persistence.Segments;
 using ActorEtcd.Specs.Actors.Store;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.Store;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -19,20 +20,31 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
 {
     private const int Steps = 400;
 
+    /// <summary>More would exceed the kernel's limit of mappings before the sweeper's grace ends.</summary>
+    private const int HistoriesPerSweep = 30;
+
     [Fact]
     public void Store_with_flipped_bits_has_the_right_state_or_refuses_a_record_that_it_may_need()
     {
         var seen = new SortedDictionary<string, int>(StringComparer.Ordinal);
         var first = SpecEnvironment.NextSeed();
         var histories = SpecEnvironment.Seed is null ? SpecEnvironment.Length(brief: 60, full: 600) : 1;
+        var time = new FakeTimeProvider();
+        var sweeper = new RegionSweeper(time, static () => { });
         for (var seed = first; seed < first + histories; seed++)
         {
             using var directory = new TempDir();
             using var data = DataDirectory.Lock(DiskFileSystem.Instance, directory.Path);
             using var files = new PinnedDirectories([], static _ => { }) { SkipsFsync = true };
-            var history = new History(new Random(seed), data, files, seen);
+            var history = new History(new Random(seed), data, files, sweeper, seen);
             var failure = Record.Exception(history.Run);
             Assert.True(failure is null, $"seed {seed}: {failure}");
+            if (seed % HistoriesPerSweep == 0)
+            {
+                GC.Collect();
+                GC.WaitForPendingFinalizers();
+                time.Advance(TimeSpan.FromMinutes(5));
+            }
         }
 
         output.WriteLine($"seeds from {first}: {string.Join(", ", seen)}");
@@ -65,6 +77,7 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
         private readonly Random _random;
         private readonly DataDirectory _data;
         private readonly PinnedDirectories _files;
+        private readonly RegionSweeper _sweeper;
         private readonly SortedDictionary<string, int> _seen;
         private readonly RandomRequests _requests;
         private readonly StoreSettings _settings;
@@ -80,9 +93,14 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
         /// <summary>A compaction may have read a wrong length, which spoils the counts and the digest.</summary>
         private bool _mayMiscount;
 
-        public History(Random random, DataDirectory data, PinnedDirectories files, SortedDictionary<string, int> seen)
+        public History(
+            Random random,
+            DataDirectory data,
+            PinnedDirectories files,
+            RegionSweeper sweeper,
+            SortedDictionary<string, int> seen)
         {
-            (_random, _data, _files, _seen) = (random, data, files, seen);
+            (_random, _data, _files, _sweeper, _seen) = (random, data, files, sweeper, seen);
             _requests = new RandomRequests(random, keys: random.Next(4, 40));
             _settings = new() { SegmentCapacity = random.Next(300, 1200), RewriteLiveRatio = random.Next(2, 9) / 10.0 };
             _storage = NewStorage();
@@ -384,7 +402,8 @@ public sealed class PurgeModelSpec(ITestOutputHelper output)
             _seen[outcome] = _seen.GetValueOrDefault(outcome) + 1;
         }
 
-        private FileSegmentStorage NewStorage() => new(_data.SegmentsPath, static _ => { }) { Files = _files };
+        private FileSegmentStorage NewStorage()
+            => new(_data.SegmentsPath, static _ => { }) { Files = _files, Sweeper = _sweeper };
 
         private string PathOf(long id) => Path.Combine(_data.SegmentsPath, FileSegmentStorage.NameOf(id));
 
