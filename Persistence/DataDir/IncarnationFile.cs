@@ -60,6 +60,14 @@ internal sealed class IncarnationFile : IIncarnationStore
         return new IncarnationFile(data, table, nonce);
     }
 
+    /// <summary>Keeps the member from starting again with this directory, unless it is forced.</summary>
+    public static void MarkForked(DataDirectory data)
+    {
+        var (stored, id) = (Read(data), data.Metadata!.DirectoryId);
+        var table = stored?.Own.DirectoryId == id ? stored : IncarnationTable.New(id);
+        Write(data, table with { Status = IncarnationStatus.Forked });
+    }
+
     /// <returns>Null if the file is missing or corrupt.</returns>
     public static IncarnationTable? Read(DataDirectory data) =>
         data.Files.Exists(PathIn(data)) ? Decode(data.Files.ReadAll(PathIn(data))) : null;

@@ -7,7 +7,8 @@ namespace ActorEtcd.Host.Member.Lifecycle;
 /// of its loss from that peer. This one would elect itself and serve until a peer connects.
 /// <para>
 /// No membership change commits without the only voter. A peer that has applied one which this log lacks therefore
-/// proves the loss. So does a learner that remembers a launch which the directory does not continue.
+/// proves the loss. So does a learner that has committed an entry beyond this log, or that remembers a launch which
+/// the directory does not continue.
 /// </para>
 /// </summary>
 internal static class SoleVoterCheck
@@ -24,9 +25,9 @@ internal static class SoleVoterCheck
             return null;
         }
 
-        var witness =
-            peers.FirstOrDefault(peer => !IsLeftBehind(peer) && (peer.Members.Any(IsNewer) || KnowsLostLaunch(peer)));
-        return witness is null ? null : Outdated(settings, witness);
+        var witness = peers.FirstOrDefault(peer => !IsLeftBehind(peer)
+            && (peer.Members.Any(IsNewer) || peer.CommitIndex > log.LastIndex || KnowsLostLaunch(peer)));
+        return witness is null ? null : Outdated(settings, witness) with { IsOutdated = true };
 
         // It lags, or belongs to the cluster that a forced start gave up. As for a running member, a dismissed peer
         // counts again once it has a leader.
@@ -49,5 +50,6 @@ internal static class SoleVoterCheck
         + $"{Refusals.MoveDataAway(settings)}, and start with --initial-cluster-state=existing and all members in "
         + "--initial-cluster, without --force-new-cluster. If the other members are all learners, first start the one "
         + "with the newest data once with --force-new-cluster, and add this member there with `etcdctl member add`. "
-        + "To keep this data and give up theirs, stop the other members and move their data away");
+        + "To keep this data and give up theirs, stop the other members, move their data away, and start once with "
+        + "--force-new-cluster");
 }

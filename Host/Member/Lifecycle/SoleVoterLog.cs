@@ -12,6 +12,8 @@ namespace ActorEtcd.Host.Member.Lifecycle;
 /// <param name="Removed">The members that have left since the log's checkpoint.</param>
 internal sealed record SoleVoterLog(ImmutableArray<MemberId> Learners, ImmutableArray<MemberId> Removed)
 {
+    public long LastIndex { get; init; }
+
     /// <returns>Null if the member needs another voter, with or without the log's uncommitted entries.</returns>
     public static SoleVoterLog? Of(LogRecovered log, MemberId self)
     {
@@ -26,6 +28,7 @@ internal sealed record SoleVoterLog(ImmutableArray<MemberId> Learners, Immutable
         }
 
         var isAlone = committed.IsSoleVoter(self) && last.IsSoleVoter(self);
-        return isAlone ? new SoleVoterLog(last.Learners, [.. all.Except(last.Members)]) : null;
+        var lastIndex = log.Entries.IsEmpty ? log.BaseIndex : log.Entries[^1].Index;
+        return isAlone ? new(last.Learners, [.. all.Except(last.Members)]) { LastIndex = lastIndex } : null;
     }
 }

@@ -11,14 +11,14 @@ namespace ActorEtcd.Host.Member.Lifecycle;
 /// </summary>
 internal static class StartActions
 {
-    /// <exception cref="StartRefusedException">The decision is not to start; nothing was written.</exception>
+    /// <exception cref="StartRefusedException">The decision is not to start; no data was changed.</exception>
     public static MemberStart Apply(DataDirectory data, StartupSettings settings, StartDecision decision) => decision switch
     {
         StartDecision.Restart restart => Restart(data, settings, restart.Members),
         StartDecision.Bootstrap first => Initialize(data, settings, first.Self, new(HasJoined: false, first.Members, first.Members), null, recovers: false),
         StartDecision.Join join => Initialize(data, settings, join.Self, Joined(join.Members), join.Quarantine, recovers: false),
         StartDecision.Recover recover => Initialize(data, settings, recover.Self, Joined(recover.Members), recover.Quarantine, recovers: true),
-        StartDecision.Refuse refuse => throw new StartRefusedException(refuse.Reason) { IsOtherCluster = refuse.IsOtherCluster },
+        StartDecision.Refuse refuse => throw Refuse(data, refuse),
         StartDecision.Removed => throw new MemberRemovedException(),
         _ => throw new UnreachableException($"no action for {decision}"),
     };
@@ -36,6 +36,24 @@ internal static class StartActions
         {
             data.RecordLogRecovered();
         }
+    }
+
+    private static StartRefusedException Refuse(DataDirectory data, StartDecision.Refuse refuse)
+    {
+        var reason = refuse.Reason;
+        try
+        {
+            if (refuse.IsOutdated)
+            {
+                IncarnationFile.MarkForked(data);
+            }
+        }
+        catch (IOException failure)
+        {
+            reason += $". Do not start it again as it is, because this finding could not be stored: {failure.Message}";
+        }
+
+        return new StartRefusedException(reason) { IsOtherCluster = refuse.IsOtherCluster };
     }
 
     private static MembersFile Joined(MemberTable members) => new(HasJoined: true, members, members);

@@ -23,6 +23,12 @@ internal abstract record StartDecision
     {
         /// <summary>The peers run another cluster than this member would.</summary>
         public bool IsOtherCluster { get; init; }
+
+        /// <summary>
+        /// A peer has proven that the directory lacks data. That is stored, because the peer may be unreachable at the
+        /// next start.
+        /// </summary>
+        public bool IsOutdated { get; init; }
     }
 
     /// <summary>Do not start: the cluster has removed this member.</summary>

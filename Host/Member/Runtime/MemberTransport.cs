@@ -98,7 +98,8 @@ internal static class MemberTransport
             {
                 var bytes = new byte[Incarnation.Size];
                 seen.Write(bytes);
-                return $"\"{PeerMemberList.SoleVoterField}\":\"{Convert.ToHexStringLower(bytes)}\",";
+                return $"\"{PeerMemberList.SoleVoterField}\":\"{Convert.ToHexStringLower(bytes)}\","
+                    + $"\"{PeerMemberList.CommitIndexField}\":\"{member.Node?.Status.CommitIndex ?? 0}\",";
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException

@@ -22,6 +22,9 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>The field of <c>/health</c> with <see cref="SoleVoter"/>, in hexadecimal.</summary>
     public const string SoleVoterField = "sole-voter";
 
+    /// <summary>The field of <c>/health</c> with <see cref="CommitIndex"/>.</summary>
+    public const string CommitIndexField = "commit-index";
+
     /// <summary>The peer URL that responded.</summary>
     public string Url { get; init; } = string.Empty;
 
@@ -44,4 +47,7 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// The latest incarnation of the only voter that a learner has seen. Releases before 0.7.0 report none.
     /// </summary>
     public Incarnation? SoleVoter { get; init; }
+
+    /// <summary>That of a learner which reports <see cref="SoleVoter"/>; otherwise 0.</summary>
+    public long CommitIndex { get; init; }
 }

@@ -117,6 +117,7 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
                 HasArbiter = FieldOf(health, PeerMemberList.HolderField).Length > 0,
                 IsHolder = FieldOf(health, PeerMemberList.HolderField) == "true",
                 SoleVoter = IncarnationOf(FieldOf(health, PeerMemberList.SoleVoterField)),
+                CommitIndex = IndexOf(FieldOf(health, PeerMemberList.CommitIndexField)),
                 Forced = new MemberId(ulong.TryParse(FieldOf(health, PeerMemberList.ForcedField), CultureInfo.InvariantCulture, out var forced) ? forced : 0),
             };
         }
@@ -126,6 +127,8 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
             return reply;
         }
     }
+
+    private static long IndexOf(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var at) ? at : 0;
 
     private static Incarnation? IncarnationOf(string hex)
     {

@@ -23,6 +23,9 @@ internal sealed class SimOperator(SimWorld world)
     private Backup? _beforeMistake;
     private long _commitAtMistake;
 
+    /// <summary>A peer has shown the victim that its directory is outdated.</summary>
+    private bool _wasOutdated;
+
     /// <summary>The member that has not recovered from the last mistake yet.</summary>
     public SimMember? Victim { get; private set; }
 
@@ -96,6 +99,14 @@ internal sealed class SimOperator(SimWorld world)
         }
     }
 
+    /// <summary>A supervisor restarts an outdated member before anyone reads its log.</summary>
+    public bool OverlooksRefusal(SimMember member)
+    {
+        bool isFirst = member == Victim && !_wasOutdated;
+        _wasOutdated |= isFirst;
+        return isFirst;
+    }
+
     /// <summary>Follows the member's advice: moves its directory away or, where no peer has the data, puts the files back.</summary>
     public void Refused(SimMember member, bool awaitsQuorum = false, bool advisesMove = false)
     {
@@ -123,7 +134,7 @@ internal sealed class SimOperator(SimWorld world)
     /// </param>
     public bool IsFork(SimMember member, MemberStart start, PeerMemberList[] responses)
     {
-        bool wasWarned = world.Changes.Voters > 1 && responses.Any(ListsPresentMembers);
+        bool wasWarned = _wasOutdated || (world.Changes.Voters > 1 && responses.Any(ListsPresentMembers));
         bool isFork = member == Victim && !IsAlone && !wasWarned && (member.IsFork || world.Changes.Voters > 1)
             && (RaftSafety.StartsAlone(member.Disk.Durable.ToRecovered(), member.Id) || (member.Disk.Durable.LastIndex == 0 && start.Entries.Length == 1));
         if (isFork)
@@ -208,7 +219,11 @@ internal sealed class SimOperator(SimWorld world)
 
     private static Backup Copy(SimMember member) => new(member.Disk.Files.Copy());
 
-    private static void Restore(SimMember member, Backup backup) => member.Disk.Replace(backup.Files);
+    private void Restore(SimMember member, Backup backup)
+    {
+        member.Disk.Replace(backup.Files);
+        _wasOutdated = false;
+    }
 
     private static IncarnationTable? TableOf(SimMember member) =>
         IncarnationFile.Decode(member.Disk.Files.DurableFiles.FirstOrDefault(static file => file.Key == IncarnationsPath).Value?.Durable);

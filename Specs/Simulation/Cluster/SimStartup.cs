@@ -28,12 +28,14 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         StartupSettings settings = Flags = Settings();
         try
         {
-            // Any write fails until the decision is made, which proves that a refusal changes nothing.
+            // Any write fails until the decision is made, which proves that a refusal changes no data.
             disk.Files.EndAfter(0);
             var data = DataDirectory.Lock(disk.Files, settings.DataDirectory);
             StartDecision decision = Decide(settings, data);
             if (decision is StartDecision.Refuse refuse)
             {
+                disk.Files.EndAfter(refuse.IsOutdated ? int.MaxValue : 0);
+                CarryOut(refuse, data, settings);
                 data.Dispose();
                 Refused(refuse, settings);
                 return null;
@@ -93,10 +95,28 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         }
     }
 
+    private void CarryOut(StartDecision.Refuse refuse, DataDirectory data, StartupSettings settings)
+    {
+        try
+        {
+            StartActions.Apply(data, settings, refuse);
+            world.Fail($"member {member.Number + 1} starts although it was refused");
+        }
+        catch (StartRefusedException)
+        {
+            // As in the server, which then exits.
+        }
+    }
+
     private void Refused(StartDecision.Refuse refuse, StartupSettings settings)
     {
         world.Trace($"{member.Number + 1} refuses to start: {refuse.Reason}");
         world.Count(SimFault.StartRefused);
+
+        if (refuse.IsOutdated && world.Operator.OverlooksRefusal(member))
+        {
+            return;
+        }
 
         // A real start prints its advice only after it has waited for a quorum.
         bool advisesMove = refuse.Reason.Contains(Refusals.MoveDataAway(settings), StringComparison.Ordinal);

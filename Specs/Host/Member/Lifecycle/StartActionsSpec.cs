@@ -52,6 +52,9 @@ public sealed class StartActionsSpec
         Assert.Equal(isRefused, refusal is not null);
         Assert.Contains(
             "older than its cluster", refusal?.Message ?? "older than its cluster", StringComparison.Ordinal);
+
+        // A supervisor starts it again, and this time no peer responds.
+        Assert.Equal(isRefused, Record.Exception(() => Start(_files.Copy(), New)) is StartRefusedException);
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class StartDeciderSpec
     private static readonly DirectoryState Shrunk = Single with { Known = Alone.Known };
     private static readonly IncarnationTable Launches = IncarnationTable.New(directoryId: 7);
     private static readonly DirectoryState WithLearner =
-        Single with { SoleVoter = new([B.Id], []), Incarnations = Launches };
+        Single with { SoleVoter = new([B.Id], []) { LastIndex = 9 }, Incarnations = Launches };
     private static readonly DirectoryState HasDismissed = Single with { Incarnations = Launches.WithDismissed(B.Id) };
     private static readonly PeerMemberList OfTwo = Leaderless(From(B)) with { Members = [A, B] };
     private static readonly PeerMemberList OfLearner = OfTwo with { Members = [A, B with { IsLearner = true }] };
@@ -104,6 +104,10 @@ public sealed class StartDeciderSpec
             (New, WithLearner, [OfLearner with { SoleVoter = Launches.Own }], "^restart$"),
         ["only voter, its learner knows a later launch"] =
             (New, WithLearner, [OfLearner with { SoleVoter = Launches.Own with { Starts = 1 } }], Outdated),
+        ["only voter, its learner has committed its last entry"] =
+            (New, WithLearner, [OfLearner with { CommitIndex = 9 }], "^restart$"),
+        ["only voter, its learner has committed a later entry"] =
+            (New, WithLearner, [OfLearner with { CommitIndex = 10 }], Outdated),
         ["only voter, its learner was promoted"] = (Existing, WithLearner, [OfTwo], Outdated),
         ["only voter, corrupt segment, the cluster has grown"] =
             (Existing, Single with { Condition = DirectoryCondition.Repairable }, Quorum(A), Outdated),
