@@ -219,9 +219,14 @@ internal sealed class UserCopier(
         cancellationToken);
 
     // A proxy keeps a watch connected through a restore of its members.
-    private static bool HasOlderUsers(Snapshot snapshot) =>
-        snapshot.Database.Auth.Revision <= snapshot.UsersBefore.Revision
-        && (Bytes)AuthStateCodec.Encode(snapshot.Database.Auth) != (Bytes)AuthStateCodec.Encode(snapshot.UsersBefore);
+    private static bool HasOlderUsers(Snapshot snapshot)
+    {
+        // Enabling auth is the only change that keeps the auth revision.
+        var (theirs, before) = (snapshot.Database.Auth, snapshot.UsersBefore);
+        var unchanged = before.WithEnabled(before.IsEnabled || theirs.IsEnabled, before.Revision);
+        return theirs.Revision <= before.Revision
+            && (Bytes)AuthStateCodec.Encode(theirs) != (Bytes)AuthStateCodec.Encode(unchanged);
+    }
 
     /// <returns>False if they differ and a promotion has prevented the change.</returns>
     public async Task<bool> SetUsersAsync(Snapshot snapshot, CancellationToken cancellationToken)

@@ -81,6 +81,13 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
 
     public void AddUser() => Administer(new AuthRequest.UserAdd($"user{++_values}", NewHash()));
 
+    public void AddRoot()
+    {
+        Administer(new AuthRequest.UserAdd(AuthUser.Root, NewHash()));
+        Administer(new AuthRequest.RoleAdd(AuthUser.Root));
+        Administer(new AuthRequest.UserGrantRole(AuthUser.Root, AuthUser.Root));
+    }
+
     public void ChangeUsers()
     {
         var user = Auth.Users.Keys.LastOrDefault(static name => name != AuthUser.Root);
@@ -100,9 +107,7 @@ internal sealed class SimSource(StandbyHistory world) : SimCluster("source", wor
                 Administer(new AuthRequest.RoleGrantPermission(role, new Permission(PermissionType.Read, Bytes.FromUtf8($"k{++_values}"), Bytes.Empty)));
                 break;
             case 4:
-                Administer(new AuthRequest.UserAdd(AuthUser.Root, NewHash()));
-                Administer(new AuthRequest.RoleAdd(AuthUser.Root));
-                Administer(new AuthRequest.UserGrantRole(AuthUser.Root, AuthUser.Root));
+                AddRoot();
                 Administer(Auth.IsEnabled ? new AuthRequest.Disable() : new AuthRequest.Enable());
                 break;
             default:

@@ -42,6 +42,18 @@ internal sealed partial class StandbyHistory
         Finish();
     }
 
+    public void EnableAuthAtBusySource()
+    {
+        Source.AddRoot();
+        Source.ReplaceEvent();
+        var standby = StartAndLoad();
+        standby.HasNoOutage = true;
+        RunBusy(CompactionSeconds);
+        Source.Administer(new AuthRequest.Enable());
+        RequireProgress(standby, 3 * DownloadSeconds, downloads: 2);
+        Finish();
+    }
+
     public void LoseWatchDuringFirstCopy()
     {
         var standby = StartLate(long.MaxValue);

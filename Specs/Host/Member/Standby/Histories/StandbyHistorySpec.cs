@@ -44,6 +44,10 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
         => CheckAsync(isOldEtcd: false, static run => run.ChangeUsersOfBusySource());
 
     [Fact]
+    public Task Auth_that_is_enabled_at_a_busy_source_is_not_taken_for_a_restore()
+        => CheckAsync(isOldEtcd: false, static run => run.EnableAuthAtBusySource());
+
+    [Fact]
     public Task First_copy_that_has_lost_its_watch_and_is_overtaken_starts_again()
         => CheckAsync(isOldEtcd: false, static run => run.LoseWatchDuringFirstCopy());
 
