@@ -7,7 +7,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorEtcd.Host.Member.Standby;
 
-/// <summary>A queue of watch responses in a file, which exists only while the queue has any. Not thread-safe.</summary>
+/// <summary>
+/// A queue of watch responses in a file, which exists only while the queue has any. At its limit the queue continues at
+/// the file's start, because the reader may stay behind for ever. Not thread-safe.
+/// </summary>
 internal sealed class EventSpool(string path, long bytesMax) : IDisposable
 {
     /// <summary>The response's length and its checksum.</summary>
@@ -20,6 +23,11 @@ internal sealed class EventSpool(string path, long bytesMax) : IDisposable
     private long _head;
     private long _tail;
     private long _limit;
+
+    /// <summary>While the tail is before the head, where the responses after the head end.</summary>
+    private long? _wrapAt;
+
+    private bool IsEmpty => _wrapAt is null && _head == _tail;
 
     /// <exception cref="IOException">The queue is full, or the disk has failed. The queue is unchanged.</exception>
     public void Add(WatchResponse response)
@@ -38,26 +46,28 @@ internal sealed class EventSpool(string path, long bytesMax) : IDisposable
             _limit = Math.Min(bytesMax, (free - SourceSnapshot.SpareBytes) / FreeSpaceDivisor);
         }
 
-        if (end > _limit)
+        var wraps = _wrapAt is null && end > _limit;
+        var start = wraps ? 0 : _tail;
+        if ((wraps || _wrapAt is not null) && start + frame.Length > _head)
         {
             throw new IOException($"{path} has reached its limit of {Math.Max(_limit, 0)} bytes");
         }
 
         _file ??= OwnerOnly.OpenHandle(path, FileMode.Create, FileAccess.ReadWrite);
-        RandomAccess.Write(_file, frame, _tail);
+        RandomAccess.Write(_file, frame, start);
         if (isNextStretch)
         {
             DurableFiles.Fsync(_file);
         }
 
-        _tail = end;
+        (_wrapAt, _tail) = (wraps ? _tail : _wrapAt, start + frame.Length);
     }
 
     /// <returns>Null if the queue is empty.</returns>
     /// <exception cref="IOException">The file cannot be read, or is corrupt.</exception>
     public WatchResponse? Take()
     {
-        if (_head == _tail)
+        if (IsEmpty)
         {
             return null;
         }
@@ -70,7 +80,12 @@ internal sealed class EventSpool(string path, long bytesMax) : IDisposable
         }
 
         _head += HeaderBytes + content.Length;
-        if (_head == _tail)
+        if (_head == _wrapAt)
+        {
+            (_head, _wrapAt) = (0, null);
+        }
+
+        if (IsEmpty)
         {
             Clear();
         }
@@ -83,7 +98,7 @@ internal sealed class EventSpool(string path, long bytesMax) : IDisposable
     private void Clear()
     {
         var file = _file;
-        (_file, _head, _tail) = (null, 0, 0);
+        (_file, _head, _tail, _wrapAt) = (null, 0, 0, null);
         if (file is not null)
         {
             file.Dispose();
@@ -93,7 +108,7 @@ internal sealed class EventSpool(string path, long bytesMax) : IDisposable
 
     private byte[] Read(long offset, int length)
     {
-        var bytes = length >= 0 && offset + length <= _tail ? new byte[length] : throw Corrupt();
+        var bytes = length >= 0 && offset + length <= (_wrapAt ?? _tail) ? new byte[length] : throw Corrupt();
         return RandomAccess.Read(_file!, bytes, offset) == length ? bytes : throw Corrupt();
     }
 

@@ -27,6 +27,35 @@ public sealed class EventSpoolSpec : IDisposable
         Assert.False(File.Exists(FilePath));
     }
 
+    [Fact]
+    public void Spool_that_never_empties_stays_within_its_limit_and_takes_any_backlog_of_half_that()
+    {
+        const int BytesMax = 400;
+        var seed = SpecEnvironment.NextSeed();
+        var (random, backlog) = (new Random(seed), new Queue<WatchResponse>());
+        using var spool = new EventSpool(FilePath, BytesMax);
+        for (var id = 1; id < 2000; id++)
+        {
+            var response = new WatchResponse { WatchId = id, CancelReason = new string('x', random.Next(20)) };
+            if (Record.Exception(() => spool.Add(response)) is null)
+            {
+                backlog.Enqueue(response);
+            }
+            else
+            {
+                var bytes = backlog.Sum(static waiting => waiting.CalculateSize() + 8);
+                Assert.True(bytes > BytesMax / 2, $"seed {seed}: full with {bytes} bytes");
+            }
+
+            while (backlog.Count > 1 && random.Next(2) == 0)
+            {
+                Assert.True(backlog.Dequeue().Equals(spool.Take()), $"seed {seed}: a wrong response");
+            }
+        }
+
+        Assert.InRange(new FileInfo(FilePath).Length, 0, BytesMax);
+    }
+
     [UnixFact("writes to a file that is open elsewhere")]
     public void Response_with_any_changed_byte_is_refused()
     {
