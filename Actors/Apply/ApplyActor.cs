@@ -465,6 +465,11 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _bytesSinceCheckpoint -= _bytesInProgress;
         _settings.Space.IsCheckpointOverdue = false;
         _hasCheckpointFailed = false;
+        if (_markInProgress.Purged > _durableMark.Purged)
+        {
+            _log.Info("purged a corrupt segment; the next start does not need it");
+        }
+
         _durableMark = _markInProgress;
         EndDefragment();
     }

@@ -42,7 +42,9 @@ internal sealed class RepairActor : UntypedActor
     {
         settings.HashCheckCounters.CountRepaired();
         log.Warning(
-            "dropping corrupt data that is already compacted; no key is affected, but check the disk: {0}", reason);
+            "dropping corrupt data that is already compacted, so no key is affected. Keep this member running until it "
+            + "logs 'purged a corrupt segment', and check the disk: {0}",
+            reason);
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Escalate);
