@@ -6,6 +6,8 @@ namespace ActorEtcd;
 [Serializable]
 public sealed class EtcdException : Exception
 {
+    private const string UnknownOutcome = "the write may have been applied nevertheless";
+
     public EtcdException(EtcdError error)
         : base($"etcd error: {error}") => Error = error;
 
@@ -24,8 +26,22 @@ public sealed class EtcdException : Exception
             && Enum.TryParse<EtcdError>(name, out var named) ? named : field;
     }
 
+    /// <summary>
+    /// Whether the failed write may have been applied, or may still be. If not, it has changed nothing and can be
+    /// repeated. A read changes nothing in either case.
+    /// </summary>
+    public bool MayHaveBeenApplied => Message.EndsWith(UnknownOutcome, StringComparison.Ordinal)
+        || Error is EtcdError.None or EtcdError.Stopped or EtcdError.LeaderChanged
+            or EtcdError.Timeout or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost
+            or EtcdError.TimeoutWaitAppliedIndex;
+
     /// <summary>What a remote client is told after the error's text. Null for etcd's own refusals, whose texts clients compare.</summary>
     internal string? Reason { get; private init; }
 
     internal static EtcdException WithReason(EtcdError error, string? reason) => reason is null ? new(error) : new(error, reason) { Reason = reason };
+
+    /// <summary>This error, for a write whose outcome is unknown although the error is usually a refusal.</summary>
+    internal EtcdException WithUnknownOutcome() => MayHaveBeenApplied
+        ? this
+        : new(Error, Message.Split(": ", 3) is [_, _, var detail] ? $"{detail}; {UnknownOutcome}" : UnknownOutcome);
 }

@@ -14,8 +14,8 @@ public sealed partial class Etcd
     /// <param name="cancellationToken">Cancels the wait. The write may still be applied.</param>
     /// <returns>The revision of the write.</returns>
     /// <exception cref="EtcdException">
-    /// After a timeout (<see cref="EtcdError.Timeout"/> and its variants) or <see cref="EtcdError.Stopped"/> the outcome is unknown.
-    /// A rejected request changes nothing: for example <see cref="EtcdError.EmptyKey"/>, <see cref="EtcdError.RequestTooLarge"/>,
+    /// <see cref="EtcdException.MayHaveBeenApplied"/> says whether the outcome is unknown, as after a timeout.
+    /// Refusals are, for example, <see cref="EtcdError.EmptyKey"/>, <see cref="EtcdError.RequestTooLarge"/>,
     /// <see cref="EtcdError.LeaseNotFound"/>, <see cref="EtcdError.NoSpace"/>, <see cref="EtcdError.PrefixQuotaExceeded"/>,
     /// <see cref="EtcdError.TooManyRequests"/>, or <see cref="EtcdError.NoLeader"/> if no leader could be reached for some seconds.
     /// </exception>

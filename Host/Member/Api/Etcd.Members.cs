@@ -129,6 +129,7 @@ public sealed partial class Etcd
         => DirectStore.Telemetry.RunAsync(operation, async () =>
         {
             var started = SessionTime.GetTimestamp();
+            var mayHaveBeenApplied = false;
             while (true)
             {
                 try
@@ -137,7 +138,12 @@ public sealed partial class Etcd
                 }
                 catch (EtcdException failure) when (MayPass(failure.Error) && SessionTime.GetElapsedTime(started) < ReconfigurationTimeout)
                 {
+                    mayHaveBeenApplied |= failure.MayHaveBeenApplied;
                     await SessionTime.DelayAsync(ReconfigurationPause, cancellationToken).ConfigureAwait(false);
+                }
+                catch (EtcdException refusal) when (mayHaveBeenApplied && !refusal.MayHaveBeenApplied)
+                {
+                    throw refusal.WithUnknownOutcome();
                 }
             }
 

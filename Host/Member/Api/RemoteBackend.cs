@@ -151,6 +151,12 @@ internal sealed partial class RemoteBackend : IEtcdBackend
         }
 
         var known = EtcdErrors.ErrorOf(failure.Detail);
+        if (known == EtcdError.NoSpace && !isIdempotent)
+        {
+            // etcd applies the write that exceeds its quota, and then responds with this error.
+            return new EtcdException(known).WithUnknownOutcome();
+        }
+
         if (known != EtcdError.None && (!failure.IsTransient || known == EtcdError.TooManyRequests))
         {
             // Stopped means to callers that their own actor system has terminated.

@@ -67,7 +67,7 @@ public static class EtcdExtensions
         Func<T?, T> update,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
-        => UpdateOrCreateAsync(etcd, key, update, timeToLive: null, options, cancellationToken);
+        => UpdateOrCreateAsync(etcd, key, update, timeToLive: null, skipsNull: false, options, cancellationToken);
 
     /// <summary>Changes a JSON value like <see cref="UpdateAsync"/>, but a key that it creates expires.</summary>
     /// <param name="timeToLive">
@@ -84,7 +84,28 @@ public static class EtcdExtensions
         CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
-        return UpdateOrCreateAsync(etcd, key, update, timeToLive, options, cancellationToken);
+        return UpdateOrCreateAsync(etcd, key, update, timeToLive, skipsNull: false, options, cancellationToken);
+    }
+
+    /// <summary>Changes a JSON value like <see cref="UpdateAsync"/>, unless the function returns null.</summary>
+    /// <param name="update">Returns null to write nothing. For a value type, use its nullable form.</param>
+    /// <param name="timeToLive">If set, a key that this call creates expires.</param>
+    /// <returns>The value that was written, or null if nothing was.</returns>
+    /// <inheritdoc cref="UpdateAsync" path="/exception"/>
+    public static Task<T?> TryUpdateAsync<T>(
+        this IEtcd etcd,
+        Bytes key,
+        Func<T?, T?> update,
+        TimeSpan? timeToLive = null,
+        JsonSerializerOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        if (timeToLive is { } lifetime)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(lifetime, TimeSpan.Zero, nameof(timeToLive));
+        }
+
+        return UpdateOrCreateAsync<T?>(etcd, key, update, timeToLive, skipsNull: true, options, cancellationToken);
     }
 
     private static async Task<T> UpdateOrCreateAsync<T>(
@@ -92,6 +113,7 @@ public static class EtcdExtensions
         Bytes key,
         Func<T?, T> update,
         TimeSpan? timeToLive,
+        bool skipsNull,
         JsonSerializerOptions? options,
         CancellationToken cancellationToken)
     {
@@ -105,7 +127,12 @@ public static class EtcdExtensions
             {
                 var (value, json) = entry is null
                     ? Written(update(default))
-                    : JsonRoundTrip.Update(JsonDefaults.JsonOf(entry), update, type);
+                    : JsonRoundTrip.Update(JsonDefaults.JsonOf(entry), update, type, skipsNull);
+                if (skipsNull && value is null)
+                {
+                    return value;
+                }
+
                 var lease = entry is null && timeToLive is { } lifetime
                     ? await etcd.GrantExpiringLeaseAsync(lifetime, cancellationToken).ConfigureAwait(false)
                     : entry?.Lease ?? LeaseId.None;

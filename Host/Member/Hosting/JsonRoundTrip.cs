@@ -11,8 +11,10 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
     private readonly Dictionary<JsonObject, BoundObject> _objects = objects.ToDictionary(static one => one.Json);
     private readonly Dictionary<JsonNode, string> _storedTimes = [];
 
+    /// <param name="skipsNull">Whether a null result is discarded, and so cannot lose anything.</param>
     /// <exception cref="JsonException">The update could lose a stored value.</exception>
-    public static (T Value, Bytes Json) Update<T>(ReadOnlySpan<byte> json, Func<T?, T> update, JsonTypeInfo<T> type)
+    public static (T Value, Bytes Json) Update<T>(
+        ReadOnlySpan<byte> json, Func<T?, T> update, JsonTypeInfo<T> type, bool skipsNull = false)
     {
         var (stored, old) = (Parse(json), JsonSerializer.Deserialize(json, type));
         MisspelledProperties.Refuse(json, type);
@@ -31,6 +33,11 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
         }
 
         var value = update(old);
+        if (skipsNull && value is null)
+        {
+            return (value, Bytes.Empty);
+        }
+
         var written = JsonSerializer.SerializeToUtf8Bytes(value, type);
         var merged = Parse(written);
         var after = BoundObject.AllIn(merged, value, type);

@@ -23,6 +23,7 @@ internal sealed class NodeClient(EtcdNode node, string name)
     private static readonly Bytes Counter = Bytes.FromUtf8("counter");
 
     private readonly ConcurrentDictionary<long, long> _acknowledged = new();
+    private readonly ConcurrentDictionary<long, EtcdError> _refused = new();
     private readonly ConcurrentDictionary<long, ulong> _led = new();
     private readonly ConcurrentQueue<string> _violations = new();
     private volatile bool _isStopping;
@@ -85,6 +86,11 @@ internal sealed class NodeClient(EtcdNode node, string name)
         }
     }
 
+    /// <summary>The puts in a store whose error said that they were not applied.</summary>
+    public IEnumerable<string> RefusedIn(StoreView view) => _refused
+        .Where(put => view.TryGet(KeyOf(put.Key), 0, out _))
+        .Select(put => $"put {put.Key} of {name} was applied, although it was refused with {put.Value}");
+
     public static long CounterIn(StoreView view) => view.TryGet(Counter, 0, out var record) ? NumberIn(record) : 0;
 
     public static long NumberIn(RangeResult result) => result.Kvs.IsEmpty ? 0 : NumberIn(result.Kvs[0]);
@@ -137,6 +143,10 @@ internal sealed class NodeClient(EtcdNode node, string name)
             {
                 _violations.Enqueue($"a linearizable read did not see put {sequence} of revision {put.Revision}");
             }
+        }
+        catch (EtcdException refusal) when (!refusal.MayHaveBeenApplied && !_acknowledged.ContainsKey(sequence))
+        {
+            _refused[sequence] = refusal.Error;
         }
         catch (Exception refusal) when (refusal is EtcdException or TimeoutException)
         {

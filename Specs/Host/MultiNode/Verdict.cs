@@ -30,6 +30,7 @@ internal static class Verdict
         [
             .. all.SelectMany(static client => client.Violations.Concat(client.Watch.Violations).Select(fault => $"{client.Name}: {fault}")),
             .. all.SelectMany(client => client.MissingIn(views[0])),
+            .. all.SelectMany(client => client.RefusedIn(views[0])),
             .. Differences(members, views),
             .. TermsOfSeveral(all),
             .. CounterFaults(all, NodeClient.CounterIn(views[0])),

@@ -99,6 +99,21 @@ public abstract partial class EtcdContract
     }
 
     [Fact]
+    public async Task Json_update_that_returns_null_writes_nothing_only_as_a_try()
+    {
+        Assert.Null(await Etcd.TryUpdateAsync<int?>("calls", static n => n + 1));
+        Assert.Null(await Etcd.GetAsync("calls"));
+
+        Assert.Equal(1, await Etcd.TryUpdateAsync<int?>("calls", static n => n ?? 1, Hour));
+        Assert.Null(await Etcd.TryUpdateAsync<int?>("calls", static _ => null));
+        var entry = (await Etcd.GetAsync("calls"))!;
+        Assert.Equal(("1", 1, false), (entry.ToString(), entry.Version, entry.Lease.IsNone));
+
+        await Etcd.UpdateAsync<int?>("other", static n => n + 1);
+        Assert.Equal("null", await Etcd.GetAsync("other"));
+    }
+
+    [Fact]
     public async Task Expiring_json_update_after_another_clients_creation_edits_that_key()
     {
         await Etcd.UpdateExpiringAsync<int>("calls", Add, Hour);

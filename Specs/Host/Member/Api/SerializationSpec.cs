@@ -92,6 +92,9 @@ public sealed class SerializationSpec(ContractStore.Embedded store) : IClassFixt
         var refusal = new EtcdException(EtcdError.NoSpace, "full: yes");
         var copy = (EtcdException)Copy(serializer, refusal);
         Assert.Equal((refusal.Error, refusal.Message), (copy.Error, copy.Message));
+        Assert.False(copy.MayHaveBeenApplied);
+        copy = (EtcdException)Copy(serializer, refusal.WithUnknownOutcome());
+        Assert.Equal((EtcdError.NoSpace, true), (copy.Error, copy.MayHaveBeenApplied));
         Assert.Equal("why", ((NodeFailedException)Copy(serializer, new NodeFailedException("why"))).Message);
     }
 
