@@ -1,5 +1,6 @@
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Aspire.Hosting;
 
@@ -34,7 +35,11 @@ public static class ActorEtcdBuilderExtensions
                 .WithHealthAndDashboard())
             .ToArray();
         var cluster = new ActorEtcdResource(name, executables, ClientUrlsOf(executables));
-        builder.Services.AddKeyedSingleton(name, (_, _) => new ClusterFolder(cluster));
+        builder.Services.AddKeyedSingleton(name, (services, _) =>
+            new ClusterFolder(cluster, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped));
+
+        // The members would otherwise outlive the AppHost, and keep their temporary files open.
+        builder.Configuration["DcpPublisher:WaitForResourceCleanup"] ??= "true";
         foreach (var (index, member) in executables.Index())
         {
             member.WithParentRelationship(cluster).WithEnvironment(context =>

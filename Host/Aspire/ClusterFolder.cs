@@ -10,7 +10,8 @@ internal sealed class ClusterFolder : IDisposable
     private readonly string _path;
     private readonly string[] _peerUrls;
 
-    public ClusterFolder(ActorEtcdResource cluster)
+    /// <param name="stopped">Deletes temporary data. An AppHost's <c>Run</c> does not dispose its services.</param>
+    public ClusterFolder(ActorEtcdResource cluster, CancellationToken stopped)
     {
         _cluster = cluster;
         _path = cluster.DataDirectory ?? Directory.CreateTempSubdirectory("actor-etcd-").FullName;
@@ -30,6 +31,8 @@ internal sealed class ClusterFolder : IDisposable
                 $"{_path} holds a cluster of {_peerUrls.Length}, but '{cluster.Name}' has {cluster.Members.Count}. " +
                 $"Pass members: {_peerUrls.Length}, or choose another directory for an empty cluster.");
         }
+
+        stopped.Register(Dispose);
     }
 
     public void Configure(int index, Dictionary<string, object> environment)

@@ -36,6 +36,10 @@ public sealed class AppHostSpec : IDisposable
             Assert.Contains("<title>", await http.GetStringAsync(link.Url, Deadline));
             directory = member.EnvironmentVariables.Single(variable => variable.Name == "ETCD_DATA_DIR").Value!;
             Assert.True(Directory.Exists(directory));
+
+            // An AppHost's Run stops it, but does not dispose it.
+            await app.StopAsync(Deadline);
+            Assert.False(Directory.Exists(directory));
         }
 
         Assert.False(Directory.Exists(directory));
