@@ -46,7 +46,7 @@ public static class EtcdHosting
             throw new ConfigurationException(RemoteSettings.NeitherIsSet);
         }
 
-        if (builder.Setups.OfType<Added>().Any())
+        if (IsAddedTo(builder))
         {
             return builder;
         }
@@ -63,6 +63,13 @@ public static class EtcdHosting
             .WithExtension<EtcdExtension>()
             .WithEtcdStartup();
     }
+
+    internal static bool IsAddedTo(AkkaConfigurationBuilder builder) => builder.Setups.OfType<Added>().Any();
+
+    /// <summary>Whether the actor system and these options are clients with the same endpoints.</summary>
+    internal static bool IsClientLike(Config config, EtcdOptions options)
+        => options.Endpoints is { Length: > 0 } endpoints
+            && EmbeddedSettings.SectionOf(config).GetString("endpoints") == endpoints;
 
     internal static bool HasStore(Config config) => StoreKeys.Any(key => config.GetString(key, string.Empty) is { Length: > 0 });
 

@@ -47,6 +47,8 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
                 .AddTo(health, HealthCheckName, static root => root.GetRequiredService<ConfigurationMonitor>()));
     }
 
+    public void NoteEarlyReads() => Providers.ToList().ForEach(static provider => provider.NoteEarlyReads());
+
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

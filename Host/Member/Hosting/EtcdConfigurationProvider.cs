@@ -44,6 +44,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     private volatile CancellationTokenSource? _listAgain;
     private volatile string? _failure = "it could not be loaded yet";
     private volatile string? _outage;
+    private volatile EarlyReads? _earlyReads;
     private List<(Bytes Key, string Reason)> _ignored = [];
     private ActorSystem? _system;
     private IConfigurationContent _content = ContentOf(source);
@@ -84,6 +85,21 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
             throw;
         }
     }
+
+    public override bool TryGet(string key, out string? value)
+    {
+        _earlyReads?.AddKey(key);
+        return base.TryGet(key, out value);
+    }
+
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+    {
+        _earlyReads?.AddSection(parentPath);
+        return base.GetChildKeys(earlierKeys, parentPath);
+    }
+
+    /// <summary>Notes what the application reads from now on, unless the source has loaded.</summary>
+    public void NoteEarlyReads() => _earlyReads = IsStarted ? null : new EarlyReads();
 
     /// <summary>Applies the application's options, unless the source has loaded before there were any.</summary>
     public EtcdConfigurationSource Configure(IServiceProvider services)
@@ -185,6 +201,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     private async Task StartAsync(IEtcd etcd)
     {
         IsStarted = true;
+        (var earlyReads, _earlyReads) = (_earlyReads, null);
         _ = Task.Run(() => FollowAsync(etcd, _stop.Token));
         _ = Task.Run(() => ReloadAsync(_stop.Token));
         await ((Task)_loaded.Task).WaitAsync(source.LoadTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -193,6 +210,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
             : $"no response within {nameof(source.LoadTimeout)}, {source.LoadTimeout}{(etcd.Health is { IsHealthy: false } health ? $" ({health.Reason})" : null)}";
         if (failure is null)
         {
+            WarnOfMissed([.. Data.Keys.Where(key => earlyReads?.Includes(key) == true).Order(StringComparer.Ordinal)]);
             return;
         }
 
@@ -205,6 +223,21 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         }
 
         _log.LogWarning("starting without some settings, because {Reason}", message);
+    }
+
+    // Loading at such a read could wait for a quorum of members that only start after it.
+    private void WarnOfMissed(string[] keys)
+    {
+        if (keys.Length > 0)
+        {
+            _log.LogWarning(
+                "{Subject} loads when the host starts, but {Count} of its settings were read before that, such as "
+                + "\"{Key}\". An IOptions keeps what it got then; read them after StartAsync, or give the source its "
+                + "own Endpoints",
+                Subject,
+                keys.Length,
+                JsonEncodedText.Encode(keys[0]).Value);
+        }
     }
 
     private async Task FollowAsync(IEtcd etcd, CancellationToken stop)

@@ -20,7 +20,7 @@ internal sealed class HostDecorator(IHost inner) : IHost, IAsyncDisposable
         if (host?.ImplementationFactory is { } create and not Func<IServiceProvider, HostDecorator>)
         {
             services[services.IndexOf(host)]
-                = ServiceDescriptor.Singleton<IHost, HostDecorator>(root => new((IHost)create(root)));
+                = ServiceDescriptor.Singleton<IHost, HostDecorator>(root => Decorate((IHost)create(root)));
         }
     }
 
@@ -46,5 +46,11 @@ internal sealed class HostDecorator(IHost inner) : IHost, IAsyncDisposable
 
         inner.Dispose();
         return default;
+    }
+
+    private static HostDecorator Decorate(IHost built)
+    {
+        built.Services.GetService<ConfigurationMonitor>()?.NoteEarlyReads();
+        return new HostDecorator(built);
     }
 }

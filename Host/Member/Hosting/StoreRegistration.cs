@@ -31,7 +31,8 @@ internal static class StoreRegistration
         // A web application reads these options before its host starts.
         services.AddOptions<HealthCheckServiceOptions>().Configure<IServiceProvider>(static (health, root) =>
         {
-            if (IsPlain(root))
+            // WithEtcd adds the same check for the same cluster.
+            if (IsPlain(root) && !HasWithEtcd(root))
             {
                 OptionsOf(root, key: null).HealthCheck.AddTo(
                     health, EtcdHosting.HealthCheckName, _ => new Check(root.GetRequiredService<EtcdService>().Etcd));
@@ -82,24 +83,36 @@ internal static class StoreRegistration
         }
 
         // Two stores would collide over the health check's name, a port or a directory, which hides the cause.
+        // Two connections to one cluster do not.
         var akka = services.GetService<AkkaConfigurationBuilder>()?.Configuration;
-        if (akka is { HasValue: true, Value: var config } && EtcdHosting.HasStore(config))
+        if (akka is { HasValue: true, Value: var config } && EtcdHosting.HasStore(config)
+            && OptionsOf(services, key: null) is var options && !EtcdHosting.IsClientLike(config, options))
         {
+            var (call, remedy) = options.ConnectionName is null
+                ? ("AddEtcd with options", "call AddEtcd() without options")
+                : ("AddEtcdClient", "pass IOptions<EtcdOptions>.Value to WithEtcd, or use AddKeyedEtcdClient");
             throw new ConfigurationException(
-                "WithEtcd (or akka.etcd in HOCON) and AddEtcd with options configure two stores; "
-                + "call AddEtcd() without options");
+                $"WithEtcd (or akka.etcd in HOCON) and {call} configure two stores; {remedy}");
         }
 
         return true;
     }
 
-    private static bool IsRequested(IServiceProvider services) => services.GetService<PlainRequest>() is not null;
+    private static bool IsRequested(IServiceProvider services)
+        => services.GetService<PlainRequest>() is { IsWithdrawn: false };
+
+    private static bool HasWithEtcd(IServiceProvider services)
+        => services.GetService<AkkaConfigurationBuilder>() is { } akka && EtcdHosting.IsAddedTo(akka);
 
     private static bool HasActorSystem(IServiceProvider services)
         => services.GetService<IServiceProviderIsService>()?.IsService(typeof(ActorSystem)) ?? true;
 
     /// <summary>Marks services whose default store is plain even beside an actor system.</summary>
-    public sealed class PlainRequest;
+    public sealed class PlainRequest
+    {
+        /// <summary>Set by the test kit, where the services and the actor system must share one node.</summary>
+        public bool IsWithdrawn { get; set; }
+    }
 
     private sealed class Check(Etcd etcd) : IHealthCheck
     {
