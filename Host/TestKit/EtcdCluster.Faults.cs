@@ -6,13 +6,25 @@ public sealed partial class EtcdCluster
     /// <summary>Longer than the default TTL of locks and leases.</summary>
     private static readonly TimeSpan FaultDuration = TimeSpan.FromSeconds(15);
 
+    /// <summary>For faults that take effect at the next request, and not after a timeout.</summary>
+    private static readonly TimeSpan RequestFaultDuration = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(50);
+
     /// <summary>
-    /// Injects one fault after another, chosen by <see cref="Random"/>. Each hits one instance, or a member and a
-    /// client. It is then healed, and instances that have stopped are started, as an orchestrator would.
+    /// The default schedule begins with these. A write whose reply was dropped could make up for a lost update, and the
+    /// application needs some time to take the lock whose holder is paused.
+    /// </summary>
+    private static readonly EtcdFault[] FirstFaults =
+        [EtcdFault.Delay, EtcdFault.CancelWatches, EtcdFault.DropReplies, EtcdFault.Pause];
+
+    /// <summary>
+    /// Injects one fault after another, chosen by <see cref="Random"/>. Most hit one instance, or a member and a
+    /// client. Each is then healed, and instances that have stopped are started, as an orchestrator would.
     /// </summary>
     /// <returns>A line for each fault.</returns>
     /// <exception cref="InvalidOperationException">
-    /// A check failed, an instance crashed, or the store did not serve again. The message has the seed and the faults.
+    /// A check failed, an instance crashed, or the store did not serve again. The message has the seed and a timeline.
     /// </exception>
     public async Task<IReadOnlyList<string>> RunFaultsAsync(
         EtcdFaultSchedule? schedule = null, CancellationToken cancellationToken = default)
@@ -26,6 +38,7 @@ public sealed partial class EtcdCluster
         var earlier = Instances.ToDictionary(static one => one, static one => one.ExitsBeforeStart);
         EtcdFault[] faults = [.. schedule.Faults];
         List<string> steps = [];
+        using var timeline = new FaultTimeline(this);
         try
         {
             ThrowIfCrashed();
@@ -36,22 +49,27 @@ public sealed partial class EtcdCluster
                     random.Shuffle(faults);
                 }
 
-                var (fault, victims) = (faults[round % faults.Length], PickVictims(random));
+                var isAimed = schedule.HasDefaultFaults && round < faults.Length;
+                faults = isAimed && round == 0 ? [.. FirstFaults.Union(faults)] : faults;
+                var fault = faults[round % faults.Length];
+                var victims = await ChooseVictimsAsync(schedule, fault, isAimed, random).ConfigureAwait(false);
                 steps.Add($"{round + 1}. {fault} {string.Join<EtcdMember>(" and ", victims)}");
+                timeline.Add(steps[^1]);
                 await InjectAsync(fault, victims, cancellationToken).ConfigureAwait(false);
-                await CheckAsync(schedule.DuringFault?.Invoke(victims) ?? Task.Delay(FaultDuration, cancellationToken))
-                    .ConfigureAwait(false);
+                await CheckAsync(LastAsync(schedule, fault, victims, cancellationToken)).ConfigureAwait(false);
                 Heal();
+                timeline.Add("healed");
                 await RecoverAsync(ThrowIfCrashed, cancellationToken).ConfigureAwait(false);
-                await CheckAsync(schedule.AfterFault?.Invoke() ?? Task.CompletedTask).ConfigureAwait(false);
+                await CheckAsync(schedule.AfterFault?.Invoke() ?? Task.CompletedTask, restarts: true)
+                    .ConfigureAwait(false);
             }
 
             return steps;
         }
         catch (Exception failure)
         {
-            var lines = steps.Concat(Exits().Select(static found => $"{found.Name} exited: {found.Exit.Reason}"));
-            var report = $"{failure.Message}\nFaults with seed {_options.Seed}:\n{string.Join('\n', lines)}";
+            timeline.Add("failed");
+            var report = $"{failure.Message}\nFaults with seed {_options.Seed}:\n{timeline}";
             throw cancellationToken.IsCancellationRequested
                 ? new OperationCanceledException(report, failure, cancellationToken)
                 : new InvalidOperationException(report, failure);
@@ -61,13 +79,14 @@ public sealed partial class EtcdCluster
             one => one.Exits.Skip(earlier.GetValueOrDefault(one)), static (one, exit) => (one.Name, exit));
 
         // A check may be waiting for an instance that has crashed.
-        async Task CheckAsync(Task check)
+        async Task CheckAsync(Task check, bool restarts = false)
         {
             do
             {
                 await check.WaitAsync(Pause, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
                 ThrowIfCrashed();
+                await (restarts ? RestartExitedAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
             }
             while (!check.IsCompleted);
 
@@ -84,9 +103,52 @@ public sealed partial class EtcdCluster
         }
     }
 
-    private EtcdMember[] PickVictims(Random random)
+    private static bool HitsRequests(EtcdFault fault)
+        => fault is EtcdFault.DropReplies or EtcdFault.CancelWatches or EtcdFault.Delay;
+
+    // A check that was written for the default faults waits for the others to take over from the victims.
+    private static Task LastAsync(
+        EtcdFaultSchedule schedule, EtcdFault fault, EtcdMember[] victims, CancellationToken cancellationToken)
     {
-        return Clients.Count == 0 || random.Next(2) == 0 ? [Pick(Instances)] : [Pick(Members), Pick(Clients)];
+        var victimsKeepServing = fault == EtcdFault.Cut || HitsRequests(fault);
+        return schedule.DuringFault is { } check && !(schedule.HasDefaultFaults && victimsKeepServing) ? check(victims)
+            : victims is [] ? Task.CompletedTask
+            : Task.Delay(HitsRequests(fault) ? RequestFaultDuration : FaultDuration, cancellationToken);
+    }
+
+    private async Task<EtcdMember[]> ChooseVictimsAsync(
+        EtcdFaultSchedule schedule, EtcdFault fault, bool isAimed, Random random)
+    {
+        // Always drawn, so that a seed repeats the later faults whoever holds a role.
+        var drawn = PickVictims(fault, random);
+        if (schedule.Victims is { } choose && await choose(fault).ConfigureAwait(false) is { Length: > 0 } chosen)
+        {
+            return fault != EtcdFault.Cut || chosen.Length == 2
+                ? chosen
+                : throw new ArgumentException($"{nameof(schedule.Victims)} must return two instances for a cut");
+        }
+
+        return fault switch
+        {
+            EtcdFault.Partition when isAimed => [await LeaderAsync().ConfigureAwait(false), .. drawn.Skip(1)],
+            EtcdFault.Pause when isAimed && drawn.Concat(Instances).FirstOrDefault(IsHolder) is { } holder => [holder],
+            _ => drawn,
+        };
+
+        static bool IsHolder(EtcdMember instance) => instance.Holds(name: null);
+    }
+
+    private EtcdMember[] PickVictims(EtcdFault fault, Random random)
+    {
+        if (fault == EtcdFault.Cut)
+        {
+            var one = Pick(Members);
+            return Instances.Count > 1 ? [one, Pick([.. Instances.Except([one])])] : [];
+        }
+
+        return HitsRequests(fault) ? [.. Instances]
+            : Clients.Count == 0 || random.Next(2) == 0 ? [Pick(Instances)]
+            : [Pick(Members), Pick(Clients)];
 
         EtcdMember Pick(IReadOnlyList<EtcdMember> instances) => instances[random.Next(instances.Count)];
     }
@@ -100,6 +162,18 @@ public sealed partial class EtcdCluster
                 return Task.CompletedTask;
             case EtcdFault.Pause:
                 Array.ForEach(victims, static victim => victim.Pause());
+                return Task.CompletedTask;
+            case EtcdFault.Cut when victims is [var one, var other]:
+                Cut(one, other);
+                return Task.CompletedTask;
+            case EtcdFault.DropReplies:
+                Array.ForEach(victims, static victim => victim.DropReplies());
+                return Task.CompletedTask;
+            case EtcdFault.CancelWatches:
+                Array.ForEach(victims, static victim => victim.CancelWatches());
+                return Task.CompletedTask;
+            case EtcdFault.Delay:
+                Array.ForEach(victims, victim => Delay(Latency, victim));
                 return Task.CompletedTask;
             case EtcdFault.Stop:
                 return Task.WhenAll(victims.Select(victim => victim.StopAsync(cancellationToken)));

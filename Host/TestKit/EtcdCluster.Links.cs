@@ -11,6 +11,14 @@ public sealed partial class EtcdCluster
     /// </summary>
     public void Partition(params EtcdMember[] side) => Change(side, static link => link with { IsCut = true });
 
+    /// <summary>Blocks the link between two instances in both directions. Both still reach all others.</summary>
+    public void Cut(EtcdMember one, EtcdMember other)
+    {
+        ArgumentOutOfRangeException.ThrowIfEqual(one.Id, other.Id, nameof(other));
+        _links.Change(one.Id, other.Id, static link => link with { IsCut = true });
+        _links.Change(other.Id, one.Id, static link => link with { IsCut = true });
+    }
+
     /// <summary>Blocks traffic from these members to the others. The reverse direction works until the connections time out.</summary>
     public void Mute(params EtcdMember[] side) => Change(side, static link => link with { IsCut = true }, isHeard: false);
 
@@ -18,8 +26,8 @@ public sealed partial class EtcdCluster
     public void Deafen(params EtcdMember[] side) => Change(side, static link => link with { IsCut = true }, isSaid: false);
 
     /// <summary>
-    /// Undoes <see cref="Partition"/>, <see cref="Mute"/> and <see cref="Deafen"/> for these members, or for all if none is given.
-    /// Delay, throttling and loss remain.
+    /// Undoes <see cref="Partition"/>, <see cref="Cut"/>, <see cref="Mute"/> and <see cref="Deafen"/> for these
+    /// members, or for all if none is given. Delay, throttling and loss remain.
     /// </summary>
     public void Reconnect(params EtcdMember[] side) => Change(side, static link => link with { IsCut = false });
 
@@ -59,7 +67,7 @@ public sealed partial class EtcdCluster
         }
     }
 
-    /// <summary>Ends all link, disk and arbiter faults and pauses. Killed members stay down.</summary>
+    /// <summary>Ends all faults and pauses. Killed members stay down.</summary>
     public void Heal()
     {
         _links.Heal();
@@ -67,6 +75,7 @@ public sealed partial class EtcdCluster
         foreach (var member in Instances)
         {
             member.HealDisk();
+            member.HealRequests();
             member.Resume();
         }
     }

@@ -17,4 +17,16 @@ public enum EtcdFault
 
     /// <summary>See <see cref="EtcdMember.WipeAsync"/>. Only a kill for a client, or below three members.</summary>
     Wipe,
+
+    /// <summary>See <see cref="EtcdCluster.Cut"/>. It hits two instances.</summary>
+    Cut,
+
+    /// <summary>See <see cref="EtcdMember.DropReplies"/>. It hits all instances.</summary>
+    DropReplies,
+
+    /// <summary>See <see cref="EtcdMember.CancelWatches"/>. It hits all instances.</summary>
+    CancelWatches,
+
+    /// <summary>See <see cref="EtcdCluster.Delay"/>. It adds 50 ms to all links, so that requests overlap.</summary>
+    Delay,
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Microsoft.Extensions.Hosting;
@@ -23,6 +24,10 @@ public sealed class EtcdMember
     private readonly MemberDisk _disk = new();
     private readonly EtcdClusterOptions _cluster;
     private readonly ConcurrentQueue<EtcdExit> _exits = [];
+    private readonly PauseGate _pauses = new();
+    private readonly StoreFaults _faults;
+    private readonly Lock _startGate = new();
+    private Task _start = Task.CompletedTask;
     private MemberHost? _host;
     private int _copies;
     private volatile bool _hasEnded;
@@ -34,6 +39,7 @@ public sealed class EtcdMember
         Id = id;
         _node = node;
         _random = new Random(seed);
+        _faults = new StoreFaults(seed + number);
         _links = links;
         _cluster = cluster;
     }
@@ -77,6 +83,16 @@ public sealed class EtcdMember
     /// <summary>How many of the <see cref="Exits"/> came before the latest start.</summary>
     internal int ExitsBeforeStart { get; private set; }
 
+    /// <summary>Whether it has stopped by itself, and the test has neither killed nor started it since.</summary>
+    internal bool HasExited => _host is { IsRunning: false } && _exits.Count > ExitsBeforeStart;
+
+    /// <summary>The failure with which it has exited, if any.</summary>
+    internal Exception? Crash => HasExited ? _exits.Last().Exception : null;
+
+    /// <summary>Null unless its node considers itself the leader.</summary>
+    internal long? LeadsInTerm
+        => !IsClientOnly && Node?.Status is { Role: RaftRole.Leader } status ? status.Term : null;
+
     /// <summary>Opens the endpoints of a client-only instance for one run.</summary>
     internal Func<ClientRelay[]> OpenRelays { get; init; } = static () => [];
 
@@ -119,10 +135,15 @@ public sealed class EtcdMember
     }
 
     /// <summary>
-    /// Freezes the instance's actors, node and links until <see cref="Resume"/>, like a suspended process. Code outside
-    /// actors, such as a hosted service, keeps running. Does nothing if the instance is not running.
+    /// Freezes the instance until <see cref="Resume"/>, like a suspended process: its node, its links, and its actors
+    /// and hosted services at their next message or <c>await</c>. Does nothing if the instance is not running.
     /// </summary>
-    public void Pause() => SetPaused(IsRunning);
+    /// <remarks>Code on a thread of its own keeps running, as do the callbacks for a lost lock.</remarks>
+    public void Pause()
+    {
+        PauseGate.ExemptCaller();
+        SetPaused(IsRunning);
+    }
 
     /// <summary>Ends a <see cref="Pause"/>, as <see cref="EtcdCluster.Heal"/> does too.</summary>
     public void Resume() => SetPaused(false);
@@ -142,30 +163,12 @@ public sealed class EtcdMember
     /// Starts the instance on its existing data, unless it is running. Returns once its actor system exists, and needs no quorum: the
     /// application may still be starting. <see cref="WaitUntilServingAsync"/> waits for the rest.
     /// </summary>
-    public async Task StartAsync(CancellationToken cancellationToken = default)
+    public Task StartAsync(CancellationToken cancellationToken = default)
     {
-        ObjectDisposedException.ThrowIf(_hasEnded, typeof(EtcdCluster));
-        if (IsRunning)
+        // The test and the cluster may both restart an instance that has exited.
+        lock (_startGate)
         {
-            return;
-        }
-
-        await KillAsync().ConfigureAwait(false);
-        ExitsBeforeStart = _exits.Count;
-        var relays = OpenRelays();
-        IHost? host = null;
-        try
-        {
-            host = Build(relays);
-            _links.Silence(Id, isSilent: false);
-            _host = await Task.Run(() => new MemberHost(host, relays, _exits.Enqueue), cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch
-        {
-            Array.ForEach(relays, static relay => relay.Dispose());
-            host?.Dispose();
-            throw;
+            return _start = _start.IsCompleted ? StartOnceAsync(cancellationToken) : _start;
         }
     }
 
@@ -236,16 +239,40 @@ public sealed class EtcdMember
         Disk.DelayFlushes(flush);
     }
 
+    /// <summary>
+    /// Until <see cref="EtcdCluster.Heal"/>, this share of the instance's puts, deletes and transactions is applied and
+    /// then fails as if the connection had been lost.
+    /// </summary>
+    /// <param name="probability">From 0 to 1.</param>
+    public void DropReplies(double probability = 0.5)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(probability);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(probability, 1);
+        _faults.ReplyLoss = probability;
+    }
+
+    /// <summary>
+    /// Until <see cref="EtcdCluster.Heal"/>, each of the instance's watches ends with <see cref="EtcdError.Compacted"/>
+    /// in place of its next events, as if it had fallen behind. The store keeps its history.
+    /// </summary>
+    public void CancelWatches() => _faults.CancelsWatches = true;
+
     /// <summary>The member's name.</summary>
     public override string ToString() => Name;
 
     /// <summary>Kills the instance for good, without waiting for a slow disk.</summary>
-    internal Task EndAsync()
+    internal async Task EndAsync()
     {
         _hasEnded = true;
         HealDisk();
-        return KillAsync();
+        await _start.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await KillAsync().ConfigureAwait(false);
     }
+
+    /// <param name="name">Null for any lock or election.</param>
+    internal bool Holds(Bytes? name) => IsRunning && _faults.Holds(name);
+
+    internal void HealRequests() => (_faults.ReplyLoss, _faults.CancelsWatches) = (0, false);
 
     internal void HealDisk()
     {
@@ -269,6 +296,33 @@ public sealed class EtcdMember
         }
     }
 
+    private async Task StartOnceAsync(CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_hasEnded, typeof(EtcdCluster));
+        if (IsRunning)
+        {
+            return;
+        }
+
+        await KillAsync().ConfigureAwait(false);
+        ExitsBeforeStart = _exits.Count;
+        var relays = OpenRelays();
+        IHost? host = null;
+        try
+        {
+            host = Build(relays);
+            _links.Silence(Id, isSilent: false);
+            _host = await Task.Run(() => new MemberHost(host, relays, _pauses, _exits.Enqueue), cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch
+        {
+            Array.ForEach(relays, static relay => relay.Dispose());
+            host?.Dispose();
+            throw;
+        }
+    }
+
     private InvalidOperationException NoDisk() => new($"{Name} is client-only and has no disk; choose one of {nameof(EtcdCluster.Members)}");
 
     private void SetPaused(bool isPaused)
@@ -279,11 +333,12 @@ public sealed class EtcdMember
 
     private IHost Build(ClientRelay[] relays)
     {
-        var links = new MemberLinksSetup(Id, _links);
+        var links = new MemberLinksSetup(Id, _links, _pauses);
         var node = new EmbeddedNodeSetup
         {
             Files = _disk,
             Records = Arbiter,
+            Faults = _faults,
             Wire = (other, connection) => new LinkStream((NetworkStream)connection, _links, other, Id),
             RandomSeed = _random.Next(),
             SystemSetup = ActorSystemSetup.Create(links),

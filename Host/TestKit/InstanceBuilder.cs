@@ -36,8 +36,9 @@ internal sealed class InstanceBuilder(
     /// <summary>
     /// Defaults that the application can override: no logging, which would be full of lost connections, and fast reconnects.
     /// </summary>
-    private static readonly Config Defaults = ConfigurationFactory.ParseString("""
+    private static readonly Config Defaults = ConfigurationFactory.ParseString($$"""
         akka {
+          actor.default-dispatcher.executor = "{{typeof(PausableExecutorConfigurator).FullName}}, ActorEtcd.TestKit"
           loglevel = OFF
           stdout-loglevel = OFF
           log-dead-letters = off
@@ -68,19 +69,23 @@ internal sealed class InstanceBuilder(
             node.Edit = WithoutListenerFlags;
             var overrides = FaultyLinks.WithFallback(store.ToHocon()).WithFallback(Unplaced);
             services.AddEtcd(static _ => { }).AddSingleton(provider => new EtcdService(provider, overrides, node));
+
+            // A test has no connection string, and WithEtcd refuses options without endpoints.
+            services.PostConfigure<EtcdOptions>(static options =>
+                options.Endpoints ??= options.ConnectionName is null ? null : "unix:///replaced-by-the-test-kit");
         }
 
         var own = services.LastOrDefault(static service => service.ServiceType == typeof(AkkaConfigurationBuilder));
         if (own?.ImplementationFactory is { } create)
         {
             services[services.IndexOf(own)] = ServiceDescriptor.Singleton(
-                provider => Configure((AkkaConfigurationBuilder)create(provider), isPlain));
+                provider => Configure((AkkaConfigurationBuilder)create(provider), provider, isPlain));
         }
         else if (!isPlain || cluster.ConfigureAkka is not null || cluster.IncludeRemoting)
         {
             // The actors start before the application's hosted services.
             var hosted = services.Where(static service => service.ServiceType == typeof(IHostedService)).ToList();
-            services.AddAkka(SystemName, akka => Configure(akka, isPlain));
+            services.AddAkka(SystemName, (akka, provider) => Configure(akka, provider, isPlain));
             hosted.ForEach(service => services.Remove(service));
             hosted.ForEach(services.Add);
         }
@@ -126,7 +131,7 @@ internal sealed class InstanceBuilder(
         bool Has<T>() => services.Any(static service => service.ServiceType == typeof(T));
     }
 
-    private AkkaConfigurationBuilder Configure(AkkaConfigurationBuilder akka, bool isPlain)
+    private AkkaConfigurationBuilder Configure(AkkaConfigurationBuilder akka, IServiceProvider services, bool isPlain)
     {
         cluster.ConfigureAkka?.Invoke(akka, instance);
         if (cluster.IncludeRemoting)
@@ -137,7 +142,12 @@ internal sealed class InstanceBuilder(
         akka.AddSetup(links).AddHocon(Defaults, HoconAddMode.Append).AddHocon(AbruptEnd, HoconAddMode.Prepend);
         if (isPlain)
         {
-            return akka;
+            if (!EtcdHosting.IsClientLike(akka.Configuration.Value, StoreRegistration.OptionsOf(services, key: null)))
+            {
+                return akka;
+            }
+
+            services.GetRequiredService<StoreRegistration.PlainRequest>().IsWithdrawn = true;
         }
 
         if (EtcdHosting.HasStore(akka.Configuration.Value))

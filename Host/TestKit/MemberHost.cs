@@ -3,6 +3,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Hosting;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
+using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -17,6 +18,7 @@ internal sealed class MemberHost
     private readonly TaskCompletionSource _killed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ClientRelay[] _relays;
     private readonly Action<EtcdExit> _exited;
+    private readonly PauseGate _pauses;
     private readonly ActorSystem _store;
     private readonly EmbeddedMember? _node;
     private readonly Task _running;
@@ -28,10 +30,13 @@ internal sealed class MemberHost
     /// <summary>Creates the actor systems, and starts the host in the background.</summary>
     /// <param name="relays">The connections of a client-only instance; empty for a member.</param>
     /// <param name="exited">Called if the application stops by itself.</param>
-    public MemberHost(IHost host, ClientRelay[] relays, Action<EtcdExit> exited)
+    public MemberHost(IHost host, ClientRelay[] relays, PauseGate pauses, Action<EtcdExit> exited)
     {
-        (Host, _relays, _exited) = (host, relays, exited);
+        (Host, _relays, _pauses, _exited) = (host, relays, pauses, exited);
         _crashes = host.Services.GetRequiredService<CrashLog>();
+
+        // Configuring the actor system may withdraw the plain store.
+        _ = host.Services.GetService<AkkaConfigurationBuilder>();
         var plain = StoreRegistration.PlainOf(host.Services);
         System = host.Services.GetService<ActorSystem>() ?? plain!.System;
         _store = plain?.System ?? System;
@@ -79,9 +84,11 @@ internal sealed class MemberHost
         return StopAsync();
     }
 
-    /// <summary>Suspends or resumes every actor of the application and of its node.</summary>
+    /// <summary>Suspends or resumes the application's tasks, and every actor of it and of its node.</summary>
     public void Pause(bool isPaused)
     {
+        Action move = isPaused ? _pauses.Close : _pauses.Open;
+        move();
         lock (_gate)
         {
             var systems = isPaused == _isPaused ? [] : new[] { System, _store, _node?.System }.Distinct();
@@ -97,6 +104,7 @@ internal sealed class MemberHost
 
     private async Task StartAsync()
     {
+        _pauses.Enter();
         try
         {
             await Host.StartAsync(_starting.Token).ConfigureAwait(false);

@@ -140,10 +140,12 @@ internal sealed class MemberLinks(int seed)
 /// <param name="BytesPerSecond">The bandwidth; 0 for unlimited.</param>
 internal readonly record struct MemberLink(bool IsCut, TimeSpan Delay, double Loss, long BytesPerSecond);
 
-/// <summary>Passes the member id and the link faults to an actor system.</summary>
-internal sealed class MemberLinksSetup(MemberId self, MemberLinks links) : Setup
+/// <summary>Passes the member id, the link faults and the pauses to an actor system.</summary>
+internal sealed class MemberLinksSetup(MemberId self, MemberLinks links, PauseGate gate) : Setup
 {
     public MemberId Self => self;
 
     public MemberLinks Links => links;
+
+    public PauseGate Gate => gate;
 }

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Messages;
+using ActorEtcd.Store;
 using ActorEtcd.Watch;
 
 namespace ActorEtcd.Host.Member.Api;
@@ -10,8 +11,10 @@ namespace ActorEtcd.Host.Member.Api;
 /// <summary>Measures and traces the requests to a back end, and runs sessions, locks and elections on it.</summary>
 /// <param name="backend">The embedded node or the remote cluster.</param>
 /// <param name="telemetry">Receives every request.</param>
+/// <param name="faults">Null outside the test kit.</param>
 /// <param name="backOff">Awaited before a key-value request is retried while the cluster is unavailable. Null disables retries.</param>
-internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetry, Func<CancellationToken, Task>? backOff = null)
+internal sealed class BackendStore(
+    IEtcdBackend backend, StoreTelemetry telemetry, IStoreFaults? faults, Func<CancellationToken, Task>? backOff = null)
     : ILeaseStore, IKeyStore
 {
     public StoreTelemetry Telemetry => telemetry;
@@ -31,7 +34,7 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
     public static EtcdException RevisionWentBack() => new(EtcdError.Compacted, "the store's revision went back");
 
     /// <summary>A store for idempotent requests. They have no spans, because a held lock repeats them for as long as it lives.</summary>
-    public BackendStore Retrying(Func<CancellationToken, Task> pause) => new(backend, telemetry, pause);
+    public BackendStore Retrying(Func<CancellationToken, Task> pause) => new(backend, telemetry, faults, pause);
 
     public ValueTask<OpResult> ExecuteAsync(RequestOp request, CancellationToken cancellationToken)
         => Sweeper is { } sweeper && request is PutRequest { Lease.IsNone: false } or TxnRequest
@@ -68,6 +71,11 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
         {
             await foreach (var changes in backend.WatchAsync(range, fromRevision, withPrevious, cancellationToken).ConfigureAwait(false))
             {
+                if (faults is { CancelsWatches: true })
+                {
+                    throw new EtcdException(EtcdError.Compacted, "the test has cancelled this watch");
+                }
+
                 telemetry.AddEvents(changes.Length);
                 yield return changes;
             }
@@ -104,11 +112,23 @@ internal sealed class BackendStore(IEtcdBackend backend, StoreTelemetry telemetr
         => sweeper.GuardAsync(this, request, () => SendAsync(request, cancellationToken), cancellationToken);
 
     private ValueTask<OpResult> SendAsync(RequestOp request, CancellationToken stop)
-        => StoreTelemetry.IsObserved ? ObservedAsync(request, stop) : backend.ExecuteAsync(request, stop);
+        => StoreTelemetry.IsObserved ? ObservedAsync(request, stop) : CallAsync(request, stop);
+
+    private ValueTask<OpResult> CallAsync(RequestOp request, CancellationToken stop)
+        => faults is null ? backend.ExecuteAsync(request, stop) : CallWithFaultsAsync(request, stop);
+
+    private async ValueTask<OpResult> CallWithFaultsAsync(RequestOp request, CancellationToken stop)
+    {
+        var result = await backend.ExecuteAsync(request, stop).ConfigureAwait(false);
+        var isRead = request is RangeRequest || (request is TxnRequest txn && TxnReads.IsReadOnly(txn));
+        return !isRead && faults!.DropsReply()
+            ? throw new EtcdException(EtcdError.TimeoutDueToConnectionLost, "the test has dropped the reply")
+            : result;
+    }
 
     private ValueTask<OpResult> ObservedAsync(RequestOp request, CancellationToken cancellationToken) => telemetry.RunAsync(
         request switch { RangeRequest => "range", PutRequest => "put", DeleteRangeRequest => "delete", _ => "txn" },
-        () => backend.ExecuteAsync(request, cancellationToken),
+        () => CallAsync(request, cancellationToken),
         isTraced: backOff is null);
 
     private async ValueTask<OpResult> RetryAsync(RequestOp request, CancellationToken cancellationToken)

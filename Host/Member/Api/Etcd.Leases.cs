@@ -131,6 +131,7 @@ public sealed partial class Etcd
             {
                 (claim with { Store = RetryingStore }).Monitor(session);
                 held = session.IsActive ? new(session, claim) : throw new EtcdException(EtcdError.LeaseNotFound);
+                _faults?.Acquired(name, session);
             }
 
             return held;
@@ -173,7 +174,9 @@ public sealed partial class Etcd
     public async Task<EtcdHeldKey> CampaignAsync(Bytes name, Bytes value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
     {
         var queue = new KeyQueue(RetryingStore, name.NotNull(nameof(name)));
-        return await DirectStore.Telemetry.RunAsync("campaign", () => AcquireAsync(queue, value, timeToLive ?? LockTimeToLive, cancellationToken))
+        var lifetime = timeToLive ?? LockTimeToLive;
+        return await DirectStore.Telemetry
+            .RunAsync("campaign", () => AcquireAsync(name, queue, value, lifetime, cancellationToken))
             .ConfigureAwait(false);
     }
 
@@ -219,13 +222,15 @@ public sealed partial class Etcd
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async ValueTask<EtcdHeldKey> AcquireAsync(KeyQueue queue, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken)
+    private async ValueTask<EtcdHeldKey> AcquireAsync(
+        Bytes name, KeyQueue queue, Bytes value, TimeSpan timeToLive, CancellationToken cancellationToken)
     {
         var session = await Session.OpenAsync(DirectStore, timeToLive, SessionOptions, cancellationToken).ConfigureAwait(false);
         try
         {
             var claim = await queue.AcquireAsync(session, value, cancellationToken).ConfigureAwait(false)
                 ?? throw new EtcdException(session.State == SessionState.Stopped ? EtcdError.Stopped : EtcdError.LeaseNotFound);
+            _faults?.Acquired(name, session);
 
             // Proclamations are not retried: a delayed duplicate could overwrite a newer value.
             return new EtcdHeldKey(session, claim with { Store = DirectStore });

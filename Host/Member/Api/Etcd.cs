@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -13,12 +14,14 @@ namespace ActorEtcd.Client;
 public sealed partial class Etcd : IExtension, ILiveHandle
 {
     private readonly ActorSystem _system;
+    private readonly IStoreFaults? _faults;
     private IEtcdBackend? _backend;
     private BackendStore? _directStore;
 
     internal Etcd(ActorSystem system)
     {
         _system = system;
+        _faults = EmbeddedNodeSetup.Of(system).Faults;
         system.RegisterOnTermination(() => _terminated.Cancel());
     }
 
@@ -38,7 +41,7 @@ public sealed partial class Etcd : IExtension, ILiveHandle
 
     /// <summary>Sends each request once, apart from the retries that the back end knows to be safe.</summary>
     private BackendStore DirectStore => _directStore ?? LazyInitializer.EnsureInitialized(
-        ref _directStore, () => new BackendStore(Backend, new StoreTelemetry(_system.Name, Backend)));
+        ref _directStore, () => new BackendStore(Backend, new StoreTelemetry(_system.Name, Backend), _faults));
 
     /// <summary>Returns the store of an actor system, and starts it at the first call.</summary>
     /// <exception cref="ConfigurationException">
@@ -93,6 +96,10 @@ public sealed partial class Etcd : IExtension, ILiveHandle
             is { } read
         ? new(read.Revision, IsListing: true, [.. EntriesOf(read).Select(static entry => new EtcdEvent(false, entry))])
         : null;
+
+    /// <summary>Like <see cref="Node"/>, but null if the cluster is remote.</summary>
+    internal async Task<EtcdNode?> NodeIfEmbeddedAsync()
+        => Backend is EmbeddedBackend embedded ? await embedded.Node.ConfigureAwait(false) : null;
 
     internal EmbeddedBackend Embed()
         => LazyInitializer.EnsureInitialized(ref _backend, () => new EmbeddedBackend(_system, _terminated.Token)) as EmbeddedBackend

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Files;
@@ -17,6 +18,9 @@ internal sealed class EmbeddedNodeSetup : Setup
 
     /// <summary>The arbiter, in place of one that the settings name.</summary>
     public IRecordStore? Records { get; init; }
+
+    /// <summary>These also apply to a client.</summary>
+    public IStoreFaults? Faults { get; init; }
 
     /// <summary>Seeds the election timeouts; null for a random seed.</summary>
     public int? RandomSeed { get; init; }

@@ -52,6 +52,7 @@ public class BoxOfficeTest
         await cluster.RunFaultsAsync(new EtcdFaultSchedule
         {
             Rounds = randomFaults,
+            Faults = [EtcdFault.Kill, EtcdFault.Stop, EtcdFault.Pause, EtcdFault.Partition, EtcdFault.Wipe],
             DuringFault = office.FailOverUnaidedAsync,
             AfterFault = office.HealAsync,
         });

@@ -25,7 +25,12 @@ public sealed partial class EmbeddingPageSpec
     [InlineData("docs/embedding/journal-migration.md", "Specs/Processes/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]
     [InlineData("docs/embedding/persistence.md", "Specs/Host/Member/AkkaPersistence/PluginApplicationSpec.cs")]
     [InlineData("docs/embedding/remote.md", "Specs/Processes/Host/Member/Api/TwentyInstancesSpec.cs")]
-    [InlineData("docs/embedding/testkit.md", "Specs/Processes/Repo/ReadmeSpec.cs", "Host/Samples/ChaosTest/BoxOfficeTest.cs")]
+    [InlineData(
+        "docs/embedding/testkit.md",
+        "Specs/Processes/Repo/ReadmeSpec.cs",
+        "Host/Samples/ChaosTest/BoxOfficeTest.cs",
+        "Specs/Host/TestKit/RepeatedWrite.cs",
+        "Specs/Host/TestKit/PlantedBugsSpec.cs")]
     public void Code_of_the_page_is_code_that_runs(string page, params string[] sources)
     {
         var own = Unindented(string.Concat(sources.Select(Repository.Read)));

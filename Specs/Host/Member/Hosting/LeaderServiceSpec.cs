@@ -150,6 +150,7 @@ public sealed class LeaderServiceSpec(ContractStore.Embedded store, ITestOutputH
         await cluster.RunFaultsAsync(new EtcdFaultSchedule
         {
             Rounds = SpecEnvironment.Length(brief: 3, full: 20),
+            Faults = [EtcdFault.Kill, EtcdFault.Stop, EtcdFault.Pause, EtcdFault.Partition, EtcdFault.Wipe],
             DuringFault = victims => TestHosts.UntilAsync("leaders among the others", () => elections.All(
                 name => history.Active(name).Any(term => !victims.Contains(term.Instance)))),
             AfterFault = SpreadAsync,
@@ -234,7 +235,7 @@ public sealed class LeaderServiceSpec(ContractStore.Embedded store, ITestOutputH
         public IEnumerable<Term> Active(string election)
             => _terms.Where(term => term.Election == election && !term.Token.IsCancellationRequested);
 
-        // The kit's pause stops no timer, so paused instances need no exception.
+        // The kit's pause does not hold back the cancellation, so paused instances need no exception.
         public void Begin(Term term)
         {
             _terms.Enqueue(term);
