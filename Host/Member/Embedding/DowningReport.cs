@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Hosting.Downing;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.SBR;
@@ -54,13 +55,17 @@ internal static class DowningReport
     private static bool Terminates(ClusterSettings cluster)
         => cluster.RunCoordinatedShutdownWhenDown && cluster.DowningProviderType != typeof(NoDowning);
 
+    private static bool HasResolver(ClusterSettings cluster)
+        => cluster.DowningProviderType == typeof(SplitBrainResolverProvider)
+            || cluster.DowningProviderType == typeof(QuorumDowningProvider);
+
     private static void Check(ActorSystem system)
     {
         var (config, log) = (system.Settings.Config, Logging.GetLogger(system, "etcd"));
         var cluster = new ClusterSettings(config, system.Name);
         if (!EmbeddedSettings.HasTransport(config) && EmbeddedSettings.SectionOf(config).GetString("client-urls").Length == 0)
         {
-            if (cluster.DowningProviderType == typeof(SplitBrainResolverProvider) && LeaseInStore(config) is not null)
+            if (HasResolver(cluster) && LeaseInStore(config) is not null)
             {
                 log.Warning(
                     "both sides of a network partition can survive, because the split brain resolver's lease is in a store that no other "
@@ -75,7 +80,7 @@ internal static class DowningReport
 
     private static IEnumerable<string> ChangesFor(Akka.Configuration.Config config, ClusterSettings cluster)
     {
-        if (cluster.DowningProviderType != typeof(SplitBrainResolverProvider))
+        if (!HasResolver(cluster))
         {
             yield return $"akka.cluster.downing-provider-class = \"{typeof(SplitBrainResolverProvider).FullName}, Akka.Cluster\"";
         }

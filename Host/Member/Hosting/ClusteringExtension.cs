@@ -1,7 +1,9 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Hosting.Downing;
 using Akka.Actor;
 using Akka.Actor.Setup;
+using Akka.Cluster;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Hosting;
@@ -9,8 +11,8 @@ using Akka.Hosting;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>
-/// Starts the <see cref="ClusterMembershipActor"/> with the actor system, and so before the application's start-up
-/// code, which may wait until the instance has joined.
+/// Starts the <see cref="ClusterMembershipActor"/> and the <see cref="DowningActor"/> with the actor system, and so
+/// before the application's start-up code, which may wait until the instance has joined.
 /// </summary>
 internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
 {
@@ -49,6 +51,13 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         var downed = etcd.Downed = new DownedInstances(system, TimeProvider.System);
         system.SystemActorOf(
             Props.Create(() => new ClusterMembershipActor(downed, seeds, leaves)).WithDeploy(Deploy.Local));
+        var cluster = Cluster.Get(system);
+        if (cluster.DowningProvider is QuorumDowningProvider provider)
+        {
+            system.SystemActorOf(Props.Create(() => new DowningActor(downed, provider))
+                .WithDispatcher(cluster.Settings.UseDispatcher).WithDeploy(Deploy.Local));
+        }
+
         return downed;
     }
 

@@ -3,6 +3,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Hosting.Downing;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Messages;
 using Akka.Actor;
@@ -14,6 +15,7 @@ namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>Records in the store which instances the split brain resolver has downed. Thread-safe.</summary>
 /// <remarks>
+/// The <see cref="DowningActor"/> records before it downs. Akka's resolver downs first, and holds a lease meanwhile.
 /// No time for releasing the resolver's lease is right by itself. While it is held, a new Akka leader loses its next
 /// decision and downs the healthy side. Once it is free, a side that has lost but decides late, as after a pause, wins
 /// too. So the lease is released before the next decision can be due, and a recorded instance can acquire no lease.
@@ -23,9 +25,11 @@ namespace ActorEtcd.Host.Member.Hosting;
 internal sealed class DownedInstances : IExtension, INoSerializationVerificationNeeded
 {
     private const string LeaseName = $"{DowningReport.Resolver}.lease-majority.lease-name";
-    private const string Downed = "downed";
-    private const string Readers = "readers";
 
+    /// <summary>Well below the default limit of a transaction.</summary>
+    private const int RecordsPerRequest = 32;
+
+    private static readonly TimeSpan ReportRetention = TimeSpan.FromHours(1);
     private static readonly TimeSpan Retention = TimeSpan.FromDays(1);
     private static readonly TimeSpan AkkaReleaseAfter = TimeSpan.FromSeconds(40);
     private static readonly TimeSpan SpacePause = TimeSpan.FromSeconds(1);
@@ -34,7 +38,9 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
     private readonly TimeProvider _time;
     private readonly ILoggingAdapter _log;
     private readonly LogBackoff _warnings;
-    private readonly string _prefix;
+    private readonly string _self;
+    private readonly string _leaseKey;
+    private readonly bool _reports;
     private readonly TimeSpan _holdFor;
     private readonly Akka.Coordination.Lease _resolverLease;
     private long _downedAt;
@@ -50,13 +56,24 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
         var path = config.GetString(DowningReport.Lease);
         (_etcd, _time) = (Etcd.Get(system), time);
         (_log, _warnings) = (Logging.GetLogger(system, "etcd"), new LogBackoff(time));
-        _prefix = $"{config.GetString($"{EtcdLeaseOptions.Path}.prefix")}{name}/";
+        _leaseKey = $"{config.GetString($"{EtcdLeaseOptions.Path}.prefix")}{name}";
+        (Prefix, _self) = ($"{_leaseKey}/", NameOf(self));
+        _reports = Cluster.Get(system).DowningProvider is QuorumDowningProvider;
         _resolverLease = LeaseProvider.Get(system).GetLease(name, path, self.Address.HostPort());
 
         // The resolver asks for the release without waiting until this instance has heard of every downing.
         _holdFor = config.GetTimeSpan(DowningReport.StableAfter) / 2;
-        (OwnKey, OwnReaderKey) = (KeyOf(Downed, self), KeyOf(Readers, self));
+        (OwnKey, OwnReaderKey) = (DownedKeyOf(_self), ReaderKeyOf(_self));
     }
+
+    public string Prefix { get; }
+
+    /// <summary>Each write of this key asks all instances for a report.</summary>
+    public Bytes CallKey => $"{Prefix}call";
+
+    public Akka.Coordination.Lease ResolverLease => _resolverLease;
+
+    public TimeSpan LeaseTimeout => _resolverLease.Settings.TimeoutSettings.OperationTimeout;
 
     /// <summary>The key that exists once this instance is downed.</summary>
     public string OwnKey { get; }
@@ -67,6 +84,15 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
     public static bool IsLackOfSpace(Exception? failure)
         => failure is EtcdException { Error: EtcdError.NoSpace or EtcdError.PrefixQuotaExceeded };
 
+    public static string NameOf(UniqueAddress instance)
+        => string.Create(CultureInfo.InvariantCulture, $"{instance.Address.HostPort()}#{instance.Uid}");
+
+    public string DownedKeyOf(string instance) => $"{Prefix}downed/{instance}";
+
+    public string ReaderKeyOf(string instance) => $"{Prefix}readers/{instance}";
+
+    public string ReportKeyOf(string instance) => $"{Prefix}reports/{instance}";
+
     public bool IsOfResolver(EtcdLease lease) => lease == _resolverLease;
 
     /// <summary>A linearizable read, so it also shows that this instance reaches a quorum.</summary>
@@ -74,8 +100,45 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
         => (await _etcd.RetryingStore.RangeAsync(new RangeRequest { Key = OwnKey }, cancellationToken)
             .ConfigureAwait(false)).Count > 0;
 
-    /// <summary>The registration lasts a day, so it outlives a pause.</summary>
-    public Task RegisterAsReaderAsync() => _etcd.PutExpiringAsync(OwnReaderKey, Bytes.Empty, Retention);
+    /// <summary>
+    /// The registration lasts a day, so it outlives a pause. Its value is the member ID, 0 for a client, and empty for
+    /// an instance that takes no part in roll calls.
+    /// </summary>
+    public async Task RegisterAsReaderAsync()
+    {
+        var member = (await _etcd.NodeIfEmbeddedAsync().ConfigureAwait(false))?.Settings.Raft.Id ?? MemberId.None;
+        await _etcd.PutExpiringAsync(OwnReaderKey, _reports ? $"{member}" : "", Retention).ConfigureAwait(false);
+    }
+
+    /// <returns>The revision of the roll call.</returns>
+    public Task<long> CallAsync() => _etcd.PutAsync(CallKey, _self);
+
+    public Task ReportAsync(InstanceReport report)
+        => _etcd.PutExpiringAsync(ReportKeyOf(_self), report.ToText(), ReportRetention);
+
+    /// <summary>Records a decision, unless it overlooks another one, or Akka's resolver is carrying one out.</summary>
+    /// <param name="knownRevision">The revision up to which the decision has taken the records into account.</param>
+    public async Task<bool> TryRecordAsync(IEnumerable<string> instances, long knownRevision)
+    {
+        var lease = await _etcd.GrantExpiringLeaseAsync(Retention).ConfigureAwait(false);
+        var records = EtcdRange.Prefix(DownedKeyOf(string.Empty));
+        foreach (var some in instances.OrderBy(instance => instance == _self).Chunk(RecordsPerRequest))
+        {
+            var isCurrent = new Compare(
+                CompareResult.Less, CompareTarget.Mod, records.Start, knownRevision + 1, RangeEnd: records.End);
+            var guarded = _etcd.Transaction().If(isCurrent).IfMissing(_leaseKey).IfMissing(OwnKey);
+            var result = await some.Aggregate(guarded, (all, one) => all.ThenPut(DownedKeyOf(one), Bytes.Empty, lease))
+                .CommitAsync().ConfigureAwait(false);
+            if (!result.Succeeded)
+            {
+                return false;
+            }
+
+            knownRevision = result.Revision;
+        }
+
+        return true;
+    }
 
     public Task PauseForSpaceAsync(Exception refusal)
     {
@@ -102,12 +165,13 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
         {
             try
             {
-                if (await _etcd.GetAsync(KeyOf(Readers, instance)).ConfigureAwait(false) is null)
+                if (await _etcd.GetAsync(ReaderKeyOf(NameOf(instance))).ConfigureAwait(false) is null)
                 {
                     Volatile.Write(ref _nonReaderDownedAt, _time.GetTimestamp());
                 }
 
-                await _etcd.PutExpiringAsync(KeyOf(Downed, instance), Bytes.Empty, Retention).ConfigureAwait(false);
+                await _etcd.PutExpiringAsync(DownedKeyOf(NameOf(instance)), Bytes.Empty, Retention)
+                    .ConfigureAwait(false);
                 break;
             }
             catch (Exception failure) when (BackendStore.IsTransient(failure))
@@ -130,7 +194,4 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
     }
 
     private bool IsWithin(TimeSpan span, long since) => since != 0 && _time.GetElapsedTime(since) < span;
-
-    private string KeyOf(string list, UniqueAddress instance)
-        => string.Create(CultureInfo.InvariantCulture, $"{_prefix}{list}/{instance.Address.HostPort()}#{instance.Uid}");
 }

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Hosting;
+using ActorEtcd.Host.Member.Hosting.Downing;
 using Akka.Configuration;
 using Akka.Hosting;
 
@@ -9,10 +10,11 @@ namespace ActorEtcd.Client;
 /// <summary>The options of <c>WithEtcdClustering</c>.</summary>
 public sealed class EtcdClusteringOptions
 {
+    // These settings apply while DowningActor leaves the decisions to Akka's resolver.
     // The lease already keeps two sides from surviving, and downing all instances would take the store down too.
     // DownedInstances decides when the lease is released, and ClusterMembershipActor when the seed nodes are joined.
-    private const string Resolver = $$"""
-        akka.cluster.downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
+    private static readonly string Resolver = $$"""
+        akka.cluster.downing-provider-class = "{{typeof(QuorumDowningProvider).FullName}}, ActorEtcd.Member"
         {{DowningReport.Resolver}} {
           active-strategy = lease-majority
           lease-majority.lease-implementation = {{EtcdLeaseOptions.Path}}

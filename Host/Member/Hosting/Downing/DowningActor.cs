@@ -1,0 +1,248 @@
+using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Embedding;
+using ActorEtcd.Host.Member.Transport;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using AkkaMember = Akka.Cluster.Member;
+
+namespace ActorEtcd.Host.Member.Hosting.Downing;
+
+/// <summary>
+/// Resolves unreachability in the Akka cluster through the store.
+/// <code>
+/// Tick        while members are unreachable: probe the store, and down this instance if it stays silent
+/// Changed     down the instances that are recorded as downed, and report if there is a roll call
+/// Probed      the store has confirmed that this instance is not downed
+/// Called      this instance, as a leader of Akka's, has begun a roll call
+/// Finished    a request has ended
+/// </code>
+/// </summary>
+/// <remarks>
+/// Another instance is downed only once the store has a record of it. It then stops before its work is taken over:
+/// either it reads the record, or it cannot read the store and downs itself. While the cluster has an instance that
+/// takes no part in roll calls, Akka's resolver decides, as that instance expects.
+/// </remarks>
+internal sealed partial class DowningActor(DownedInstances downed, QuorumDowningProvider provider)
+    : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
+
+    private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "etcd");
+    private readonly LogBackoff _warnings = new(TimeProvider.System);
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly Etcd _etcd = Etcd.Get(Context.System);
+    private readonly TimeSpan _stableAfter = Context.System.Settings.Config.GetTimeSpan(DowningReport.StableAfter);
+    private readonly DowningRecords _records = new(downed);
+    private readonly HashSet<Request> _running = [];
+    private IActorRef? _akkaResolver;
+    private bool _hasRunAkkaResolver;
+    private bool _isStopping;
+    private TimeSpan? _unreachableSince;
+    private TimeSpan _confirmedAt;
+
+    private enum Request
+    {
+        Follow,
+        Probe,
+        Report,
+        Call,
+        Decide,
+        Release,
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    protected override void PreStart()
+    {
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
+        Start(Request.Follow, FollowAsync);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Tick:
+                OnTick();
+                break;
+            case Follow:
+                Start(Request.Follow, FollowAsync);
+                break;
+            case Changed changed:
+                _records.Apply(changed.Update);
+                _owesReport |= changed.Update.Events.Any(change => !change.IsDelete && change.Key == downed.CallKey);
+                DownRecorded();
+                ReportIfCalled();
+                break;
+            case Probed probed:
+                _confirmedAt = probed.BegunAt;
+                break;
+            case Called called:
+                _call = called.Round == _round ? (called.Revision, null) : null;
+                break;
+            case Finished finished:
+                OnFinished(finished.Request, finished.Failure);
+                break;
+        }
+    }
+
+    private static string NameOf(AkkaMember member) => DownedInstances.NameOf(member.UniqueAddress);
+
+    private static bool IsActive(AkkaMember member)
+        => member.Status is not (MemberStatus.Down or MemberStatus.Exiting or MemberStatus.Removed);
+
+    private void OnTick()
+    {
+        var state = _cluster.State;
+        var hasUnreachable = state.Unreachable.Any(IsActive);
+        _unreachableSince = hasUnreachable ? _unreachableSince ?? Now : null;
+        ReportIfCalled();
+        ChooseResolver(state, hasUnreachable);
+        if (_unreachableSince is not { } since || _isStopping)
+        {
+            ResetStability([]);
+            return;
+        }
+
+        DownRecorded();
+        var now = Now;
+        Start(Request.Probe, self => ProbeAsync(self, now));
+
+        // The others decide no earlier than after stable-after, and only after the last confirmation. They then wait
+        // for the margin. The first deadline is that of Akka's resolver on a side that cannot get the lease.
+        var grace = downed.LeaseTimeout;
+        var silenceMax = provider.DownRemovalMargin / 2 > grace ? provider.DownRemovalMargin / 2 : grace;
+        if (now > since + _stableAfter + grace && now > _confirmedAt + silenceMax)
+        {
+            StopWithoutStore(state);
+        }
+        else if (_akkaResolver is null)
+        {
+            Resolve(state);
+        }
+    }
+
+    // A member counts until it is removed, by when the resolver has begun to record its downing.
+    private void ChooseResolver(ClusterEvent.CurrentClusterState state, bool hasUnreachable)
+    {
+        var needsAkkaResolver = (hasUnreachable || _akkaResolver is not null) && state.Members.Any(IgnoresRollCalls);
+        if (needsAkkaResolver)
+        {
+            _hasRunAkkaResolver = true;
+            _akkaResolver ??= Context.ActorOf(provider.AkkaResolver.DowningActorProps
+                .WithDispatcher(_cluster.Settings.UseDispatcher).WithDeploy(Deploy.Local));
+        }
+        else if (_akkaResolver is not null)
+        {
+            Context.Stop(_akkaResolver);
+            _akkaResolver = null;
+        }
+        else if (_hasRunAkkaResolver && downed.ResolverLease.CheckLease())
+        {
+            Start(Request.Release, _ => downed.ResolverLease.Release());
+        }
+    }
+
+    private bool IgnoresRollCalls(AkkaMember member) => _records.MemberOf(NameOf(member)) is null;
+
+    // ClusterMembershipActor downs this instance itself.
+    private void DownRecorded()
+    {
+        foreach (var member in _cluster.State.Members.Where(member => IsActive(member)
+            && member.UniqueAddress != _cluster.SelfUniqueAddress && _records.IsDowned(NameOf(member))))
+        {
+            _cluster.Down(member.Address);
+        }
+    }
+
+    // An instance of an earlier release relies on its side's leader to down it. If that is this instance, the next
+    // leader would only begin to wait for stable-after.
+    private void StopWithoutStore(ClusterEvent.CurrentClusterState state)
+    {
+        _isStopping = true;
+        _log.Warning("this instance downs itself, because it reaches neither all other instances nor the store");
+        foreach (var member in state.Members.Except(state.Unreachable).Where(member => IsActive(member)
+            && member.UniqueAddress != _cluster.SelfUniqueAddress && IgnoresRollCalls(member)))
+        {
+            _cluster.Down(member.Address);
+        }
+
+        _cluster.Down(_cluster.SelfAddress);
+    }
+
+    private void OnFinished(Request request, Exception? failure)
+    {
+        _running.Remove(request);
+        _owesReport |= request == Request.Report && failure is not null;
+        if (request == Request.Follow)
+        {
+            Timers.StartSingleTimer(nameof(Follow), new Follow(), RetryPause);
+        }
+
+        if (failure is not null && _warnings.IsDue($"{request}", failure.Message))
+        {
+            _log.Warning("the split brain resolver cannot use {0}, retrying: {1}", downed.Prefix, failure.Message);
+        }
+    }
+
+    /// <summary>Runs at most one request of each kind at a time.</summary>
+    private void Start(Request request, Func<IActorRef, Task> run)
+    {
+        if (_running.Add(request))
+        {
+            _ = RunAsync(Self);
+        }
+
+        async Task RunAsync(IActorRef self)
+        {
+            try
+            {
+                await run(self).ConfigureAwait(false);
+                self.Tell(new Finished(request, Failure: null));
+            }
+            catch (Exception failure)
+            {
+                self.Tell(new Finished(request, failure));
+            }
+        }
+    }
+
+    // Ends with the actor system.
+    private async Task FollowAsync(IActorRef self)
+    {
+        await foreach (var update in _etcd.ListAndWatchAsync(EtcdRange.Prefix(downed.Prefix)).ConfigureAwait(false))
+        {
+            self.Tell(new Changed(update));
+        }
+    }
+
+    private async Task ProbeAsync(IActorRef self, TimeSpan now)
+    {
+        if (await downed.ContainsSelfAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            _cluster.Down(_cluster.SelfAddress);
+        }
+        else
+        {
+            self.Tell(new Probed(now));
+        }
+    }
+
+    private abstract record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record Tick : Signal;
+
+    private sealed record Follow : Signal;
+
+    private sealed record Changed(EtcdUpdate Update) : Signal;
+
+    private sealed record Probed(TimeSpan BegunAt) : Signal;
+
+    private sealed record Called(long Round, long Revision) : Signal;
+
+    private sealed record Finished(Request Request, Exception? Failure) : Signal;
+}

@@ -1,0 +1,12 @@
+namespace ActorEtcd.Host.Member.Hosting.Downing;
+
+/// <summary>A member of the Akka cluster, as a decision sees it.</summary>
+/// <param name="Member">Its node in the store; none for a client.</param>
+/// <param name="IsUnreachable">Whether Akka reports it as unreachable, from whichever instance.</param>
+/// <param name="Report">Null if it did not respond to the roll call.</param>
+internal sealed record DowningCandidate(string Name, MemberId Member, bool IsUnreachable, InstanceReport? Report)
+{
+    public bool Suspects(DowningCandidate other) => Report?.Unreachable.Contains(other.Name) == true;
+
+    public bool IsCutFrom(DowningCandidate other) => Suspects(other) || other.Suspects(this);
+}
