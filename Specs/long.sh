@@ -10,6 +10,7 @@
 #   mutation     all mutants of the code that decides safety, and a new sample of others
 #   deployment   the alert rules, the image's commands and the Helm chart; needs root
 #   guest        the packages, the image and the runbooks under systemd and a kubelet, in qemu; needs root
+#   kubelet      the Helm chart on a real kubelet, in qemu: installation, faults and an upgrade; needs root
 #   buckets      the backup's runbooks and an arbiter on MinIO and SeaweedFS, with and without versioning
 #   tenants      two Kubernetes API servers under prefix quotas
 #   isolation    a Kubernetes API server while a member is cut off; needs root
@@ -26,7 +27,7 @@
 #   disk-errors  every disk error, in the JIT build; 'specs' has them in the published program
 #
 # Without a part, all of them run. With --list, it only prints their names.
-# With RELEASE=DIRECTORY, 'guest', 'installer' and 'arm64' test the output of release.sh instead of building their own.
+# With RELEASE=DIRECTORY, 'guest', 'kubelet', 'installer' and 'arm64' test the output of release.sh instead of their own.
 set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 source "$(dirname "$0")/build.sh"
@@ -38,6 +39,7 @@ part_model() { "$root/Specs/Model/run.sh" long; }
 part_mutation() { "$root/Specs/Mutation/run.sh" && "$root/Specs/Mutation/run.sh" --no-build --sample $RANDOM; }
 part_deployment() { with_program && "$root/Specs/Deployment/run.sh"; }
 part_guest() { "$root/Specs/Deployment/guest/run.sh"; }
+part_kubelet() { "$root/Specs/Deployment/guest/chart.sh"; }
 part_buckets() { with_program && "$root/Specs/Repo/Runbooks/buckets.sh" "$ACTOR_ETCD_BINARY"; }
 part_tenants() { with_program && "$root/Specs/Benchmarks/tenants.py" --ours "$ACTOR_ETCD_BINARY"; }
 part_isolation() { with_program && "$root/Specs/Benchmarks/isolation.py" --ours "$ACTOR_ETCD_BINARY"; }
@@ -87,8 +89,8 @@ part_disk-errors() {
     ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 }
 
-all=(specs trimmed aspire model mutation deployment guest buckets tenants isolation large applications matrix pair
-  kubeadm installer arm64 portable format site disk-errors)
+all=(specs trimmed aspire model mutation deployment guest kubelet buckets tenants isolation large applications matrix
+  pair kubeadm installer arm64 portable format site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

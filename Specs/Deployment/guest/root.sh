@@ -6,7 +6,7 @@ root=$1.new
 rm -rf "$root"
 mmdebstrap --quiet --variant=apt \
   --dpkgopt='path-exclude=/usr/share/[dlm][oa][cn]*/*' \
-  --include=systemd-sysv,dbus,kmod,tiny-initramfs,linux-image-cloud-amd64,iproute2,curl,containerd,rpm,etcd-server,etcd-client \
+  --include=systemd-sysv,dbus,kmod,tiny-initramfs,linux-image-cloud-amd64,iproute2,curl,containerd,containernetworking-plugins,iptables,rpm,etcd-server,etcd-client \
   bookworm "$root" /etc/apt/sources.lis[t] /etc/apt/sources.list.d/debian.source[s]
 chroot "$root" mktirfs -o /boot/small.img -m no -M no --include-modules=virtio_pci,virtio_blk "$(ls "$root/lib/modules")"
 chroot "$root" systemctl --quiet disable containerd etcd
