@@ -322,6 +322,8 @@ def secured(release):
     (release.pod(0).volumes['auth'] / 'db-root.password').write_text(password)
     assert release.check('a password file changes in a running pod', 3) == members
 
+    refuses('in one upgrade', release.apply, replicas=5, auth={**release.values['auth'], 'rootPasswordSecret': 'new'})
+
     def replace_pod_with(text):
         release.api.call('PATCH', f'{release.node.path}/secrets/db-root', {'stringData': {'password': text}})
         release.replace_pod(2)
@@ -381,14 +383,31 @@ def neighbours(release):
         until('the budget', lambda: release.api.call('GET', f'{budgets}/{name}')['status']['currentHealthy'] == pods)
     refuses('renaming other', apply, PACKAGING / 'chart', a=NAME, b='renamed')
 
-    file = release.pod(0).volumes['data'] / 'data/member/members'
-    release.stop()
-    own = file.read_bytes()
-    file.write_bytes(own.replace(b'.neighbours.svc', b'.production.svc'))
+    def lead_to(name, replicas_of_other):
+        other = release.statefulset.replace(NAME, 'other')
+        release.api.call('PATCH', f'{other}/scale', {'spec': {'replicas': replicas_of_other}})
+        until('the sibling', lambda: release.node.pods['other-0'].is_ready == bool(replicas_of_other))
+        release.api.call('PATCH', f'{release.node.path}/services/{NAME}', {'spec': {'selector': {'actor-etcd/cluster': name}}})
+
+    # A Service that selects both clusters can lead to the sibling every time.
+    lead_to('other', 1)
+    release.scale(2)
+    until('the new pod to notice', lambda: release.pod(1).has_logged('led to another cluster'))
+    assert NAME not in release.node.pods['other-0'].execute('etcdctl', 'member', 'list')
+    lead_to(NAME, 0)
+    release.check('a new pod does not join the sibling', 2)
     release.scale(1)
-    until('the copy to wait', lambda: not release.pod(0).is_gone and release.pod(0).has_logged('waiting for a recovery'))
-    file.write_bytes(own)
-    assert release.check('a volume of another namespace starts no server', 1) == members
+    assert release.check('scale down', 1) == members
+
+    file = release.pod(0).volumes['data'] / 'data/member/members'
+    for place, (ours, theirs) in {'namespace': (b'.neighbours.', b'.production.'), 'release': (b'db-', b'my-')}.items():
+        release.stop()
+        own = file.read_bytes()
+        file.write_bytes(own.replace(ours, theirs))
+        release.scale(1)
+        until('the copy to wait', lambda: not release.pod(0).is_gone and release.pod(0).has_logged('waiting for a recovery'))
+        file.write_bytes(own)
+        assert release.check(f'a volume of another {place} starts no server', 1) == members
 
 
 def pair(release):

@@ -24,6 +24,7 @@ data=$volume/data
 account=/var/run/secrets/kubernetes.io/serviceaccount
 ordinal=${POD_NAME##*-}
 peer_url=$PEER_SCHEME://$POD_NAME.$PEER_DOMAIN:2380
+own_domain=.$STATEFULSET-peers.$POD_NAMESPACE.svc.
 record=$STATEFULSET-bootstrapped
 record_path=api/v1/namespaces/$POD_NAMESPACE/configmaps/$record
 
@@ -45,12 +46,12 @@ has_data() {
   [ -e "$data/member" ] && [ -n "$(find "$data/member/" -type f ! -name LOCK ! -name "${permit##*/}" -print -quit)" ]
 }
 
-# Whether the volume is a copy from another namespace. Its server would take the original's members for its peers.
+# Whether the volume is a copy from another namespace or release. Its server would act as the original's member.
 has_foreign_data() {
-  local table own=://$POD_NAME.$STATEFULSET-peers.
+  local table any_pod='://[a-z0-9-]+-[0-9]+\.[a-z0-9-]+-peers\.[a-z0-9-]+\.svc\.'
   [ -e "$data/member/members" ] || return 1
   table=$(tr -cd '[:graph:]' < "$data/member/members")
-  [[ $table = *"$own"* && $table != *"$own$POD_NAMESPACE.svc."* ]]
+  [[ $table =~ $any_pod && $table != *"$own_domain"* ]]
 }
 
 # Calls the Kubernetes API and sets $status and $body. The status is 000 without a response.
@@ -77,18 +78,23 @@ record_bootstrap() {
       \"data\": {\"note\": \"While this ConfigMap exists, the pods of $STATEFULSET do not create an empty cluster.\"}}"
 }
 
-# Calls the cluster through its Service, which selects only ready members.
+# Runs etcdctl with the endpoints $1.
 ctl() {
-  ETCDCTL_ENDPOINTS=$SERVICE_URL "${0%/*}/etcdctl" --dial-timeout=3s --command-timeout=5s "$@"
+  ETCDCTL_ENDPOINTS=$1 "${0%/*}/etcdctl" --dial-timeout=3s --command-timeout=5s "${@:2}"
 }
 
 # Sets $members to lines of "ID NAME PEER_URLS", with "-" for the name of a member that has not started, or $error if it fails.
 # The read is linearizable, so only a cluster with a quorum responds.
+#
+# The Service selects only ready pods, but may include those of another subchart. So changes go to $voters instead.
 read_members() {
   local output
-  if output=$(ctl member list 2>&1); then
+  if output=$(ctl "$SERVICE_URL" member list 2>&1); then
     members=$(awk -F ', ' 'NF == 6 && $1 ~ /^[0-9a-f]+$/ { print $1, ($3 == "" ? "-" : $3), $4 }' <<< "$output")
-    [ -z "$members" ] || return 0
+    voters=$(awk -F ', ' -v domain="$own_domain" '
+      NF == 6 && $6 == "false" && index($5, domain) { printf "%s%s", comma, $5; comma = "," }' <<< "$output")
+    [ -z "$voters" ] || return 0
+    [ -z "$members" ] || output="the Service led to another cluster"
   fi
   error=${output##*$'\n'}
   return 1
@@ -171,7 +177,7 @@ add_learner() {
     log "this pod is not a member, and cannot tell whether it should be: the Kubernetes API responded with status $status"
   elif ((ordinal >= replicas)); then
     log "this pod is not a member, and the StatefulSet was scaled down to $replicas"
-  elif output=$(ctl member add "$POD_NAME" --learner --peer-urls="$peer_url" 2>&1); then
+  elif output=$(ctl "$voters" member add "$POD_NAME" --learner --peer-urls="$peer_url" 2>&1); then
     log "added this pod as a learner"
     return
   else
@@ -184,8 +190,10 @@ explain_wait() {
   case $error in
     *'authentication failed'* | *'user name is empty'* | *'permission denied'*)
       log "waiting for a login: $error. The cluster is running, so keep its volumes." \
-        "Put root's current password into the Secret of auth.rootPasswordSecret; see 'Users' in docs/operating/helm.md"
+        "This pod's Secret must have the password of the running pods. If auth.rootPasswordSecret has just changed," \
+        "put the new password into the previous Secret too"
       ;;
+    *'another cluster') log "waiting for a pod of this cluster: $error" ;;
     *)
       log "waiting for a quorum of the cluster: $error." \
         "If its other pods cannot come back, or this is a new installation, see 'Recovery' in docs/operating/helm.md"
@@ -203,7 +211,7 @@ start() {
 
   rm -f "$permit"
   while has_foreign_data; do
-    log "waiting for a recovery: this volume has a member of a cluster in another namespace." \
+    log "waiting for a recovery: this volume has a member of a cluster in another namespace or release." \
       "See 'A copy in another namespace' in docs/operating/helm.md"
     sleep 2 &
     wait $!
@@ -258,10 +266,10 @@ remove_surplus() {
     if [ "$pod" = "$ordinal" ]; then
       own=$id
     elif [[ $pod =~ ^[0-9]+$ ]] && ((pod >= replicas)); then
-      ctl member remove "$id" || others=left
+      ctl "$voters" member remove "$id" || others=left
     fi
   done <<< "$members"
-  [ -z "$others" ] && { [ -z "$own" ] || ctl member remove "$own"; }
+  [ -z "$others" ] && { [ -z "$own" ] || ctl "$voters" member remove "$own"; }
 }
 
 stop() {

@@ -48,8 +48,23 @@ projected:
     {{- end }}
 {{- end -}}
 
+{{/* A new pod could not join before the old ones have its password, and the rollout would wait for that pod. */}}
+{{- define "actor-etcd.validateRootSecret" -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "actor-etcd.name" .) -}}
+{{- $replicas := dig "spec" "replicas" 0 $installed | int -}}
+{{- if and .Values.auth.enabled $replicas (gt (int .Values.replicas) $replicas) -}}
+  {{- range (first $installed.spec.template.spec.containers).env -}}
+    {{- $previous := dig "valueFrom" "secretKeyRef" "name" "" . -}}
+    {{- if and (eq .name "ETCDCTL_PASSWORD") $previous (ne $previous $.Values.auth.rootPasswordSecret) -}}
+      {{- fail "new pods could not log in: change auth.rootPasswordSecret in one upgrade, and replicas in the next" -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "actor-etcd.validateAuth" -}}
 {{- $auth := .Values.auth -}}
+{{- include "actor-etcd.validateRootSecret" . -}}
 {{- if and (not $auth.enabled) (or $auth.users $auth.roles $auth.prune) -}}
   {{- fail "auth.users, auth.roles and auth.prune have no effect without auth.enabled" -}}
 {{- else if and $auth.enabled (not $auth.rootPasswordSecret) -}}
