@@ -22,12 +22,13 @@ def metrics_at(address):
 class Client:
     """Calls the JSON API, on a new connection each time. It logs in again after a refusal."""
 
-    def __init__(self, address, trust=None, user=None, password=None):
+    def __init__(self, address, trust=None, user=None, password=None, seconds=20):
+        self.seconds = seconds
         self.address, self.trust, self.user, self.password, self.headers = address, trust, user, password, {}
 
     def call(self, path, **body):
-        connection = (http.client.HTTPSConnection(self.address, 2379, timeout=20, context=self.trust) if self.trust
-                      else http.client.HTTPConnection(self.address, 2379, timeout=20))
+        connection = (http.client.HTTPSConnection(self.address, 2379, timeout=self.seconds, context=self.trust) if self.trust
+                      else http.client.HTTPConnection(self.address, 2379, timeout=self.seconds))
         try:
             connection.request('POST', f'/v3/{path}', json.dumps(body), self.headers)
             response = connection.getresponse()

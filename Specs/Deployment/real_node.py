@@ -108,7 +108,9 @@ class Cluster:
 
     def client(self, user=None, password=None, pod=None):
         address = pod['status']['podIP'] if pod else self.get(f'services/{NAME}')['spec']['clusterIP']
-        return Client(address, self.trust, user, password or user and self.password(user))
+
+        # Logins that are given up still cost their hash, and would pile up in the guest of a busy machine.
+        return Client(address, self.trust, user, password or user and self.password(user), seconds=180)
 
     def install(self):
         self.since, self.members = time.monotonic(), None
