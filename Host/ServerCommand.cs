@@ -2,6 +2,7 @@ using System.Collections;
 using System.Runtime.InteropServices;
 using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Member.Lifecycle;
@@ -44,6 +45,11 @@ internal static class ServerCommand
             {
                 PrintVersion(flags.Text("compat-version"));
                 return 0;
+            }
+
+            if (OpenSslLibrary.WhyMissing() is { } missing)
+            {
+                return Refuse(missing);
             }
 
             file = flags.File;

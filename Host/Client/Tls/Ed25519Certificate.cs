@@ -9,13 +9,13 @@ internal sealed class Ed25519Certificate
 {
     /// <param name="issuers">The intermediates to send with it.</param>
     /// <param name="keyPem">The key in PEM form.</param>
-    /// <exception cref="CryptographicException">The key does not match the certificate, or OpenSSL 3 is not installed.</exception>
+    /// <exception cref="CryptographicException">The key does not match the certificate, or OpenSSL is not installed.</exception>
     public Ed25519Certificate(X509Certificate2 certificate, X509Certificate2Collection issuers, string keyPem)
     {
         if (!OpenSslHandshake.IsAvailable)
         {
             throw new CryptographicException(
-                "its Ed25519 key needs OpenSSL 3 (libssl.so.3) on Linux; install that, or use a certificate with an ECDSA or RSA key");
+                "its Ed25519 key needs OpenSSL 1.1.1 or later on Linux; install that, or use a certificate with an ECDSA or RSA key");
         }
 
         var seed = Ed25519Keys.SeedOf(DocumentIn(keyPem));

@@ -1,12 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Client.Tls.Platform;
 
-/// <summary>
-/// Ed25519 from OpenSSL 1.1.1 or 3. Their libraries have different names, so the functions are looked up at run time.
-/// </summary>
+/// <summary>Ed25519 from the <see cref="OpenSslLibrary"/> that .NET uses.</summary>
 internal sealed unsafe class OpenSslEd25519(nint library) : IEd25519
 {
     private const int Yes = 1;
@@ -18,16 +15,14 @@ internal sealed unsafe class OpenSslEd25519(nint library) : IEd25519
     /// <returns>Null without OpenSSL, or if it refuses the algorithm, as it may in FIPS mode.</returns>
     public static IEd25519? TryLoad()
     {
-        if (!Os.IsLinux
-            || !(NativeLibrary.TryLoad("libcrypto.so.3", out var handle)
-                || NativeLibrary.TryLoad("libcrypto.so.1.1", out handle)))
+        if (OpenSslLibrary.InUse is not { } inUse)
         {
             return null;
         }
 
         try
         {
-            var found = new OpenSslEd25519(handle);
+            var found = new OpenSslEd25519(inUse.Crypto);
             _ = found.Sign(new byte[Ed25519Keys.Size], [0]);
             return found;
         }

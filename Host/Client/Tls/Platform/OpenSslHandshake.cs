@@ -2,20 +2,15 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Client.Tls.Platform;
 
 /// <summary>
 /// Hooks into the OpenSSL handshakes that .NET performs on Linux. .NET 10 verifies certificates only after the handshake, too late to
-/// send an alert, and does not support Ed25519 keys. If a hook fails, or OpenSSL 3 is absent, .NET's own verification still applies.
+/// send an alert, and does not support Ed25519 keys. If a hook fails, or OpenSSL is absent, .NET's own verification still applies.
 /// </summary>
-internal static unsafe partial class OpenSslHandshake
+internal static unsafe class OpenSslHandshake
 {
-    private const string Ssl = "libssl.so.3";
-    private const string Crypto = "libcrypto.so.3";
-    private const int MajorVersion = 3;
-
     // Numbers of OpenSSL's headers: ssl.h, crypto.h, x509_vfy.h and obj_mac.h.
     private const int Yes = 1;
     private const int No = 0;
@@ -28,22 +23,29 @@ internal static unsafe partial class OpenSslHandshake
     private const int CertificateRejected = 28;
     private const int Ed25519Algorithm = 1087;
 
-    private static readonly Lazy<bool> Installed = new(Install);
+    private static readonly Lazy<OpenSslFunctions?> Installed = new(Install);
     private static readonly AsyncLocal<ExpectedHandshake?> Current = new();
 
-    public static bool IsAvailable => Installed.Value;
+    public static bool IsAvailable => Installed.Value is not null;
+
+    private static OpenSslFunctions Native => Installed.Value!;
 
     /// <summary>Call it only if the hooks are available.</summary>
     /// <param name="seed">The 32 bytes that RFC 8032 calls the private key.</param>
     public static SafeEvpPKeyHandle Ed25519Key(ReadOnlySpan<byte> seed)
     {
-        var key = NewPrivateKey(Ed25519Algorithm, engine: 0, seed, (nuint)seed.Length);
-#pragma warning disable CA1416 // There is OpenSSL 3 here.
+        nint key;
+        fixed (byte* bytes = seed)
+        {
+            key = Native.NewPrivateKey(Ed25519Algorithm, 0, bytes, (nuint)seed.Length);
+        }
+
+#pragma warning disable CA1416 // There is OpenSSL here.
         return key != 0 ? new SafeEvpPKeyHandle(key, ownsHandle: true) : throw new CryptographicException("OpenSSL rejected the Ed25519 key");
 #pragma warning restore CA1416
     }
 
-    /// <summary>The next handshake in the caller's execution context; null if there is none, or no OpenSSL 3.</summary>
+    /// <summary>The next handshake in the caller's execution context; null if there is none, or no OpenSSL.</summary>
     public static ExpectedHandshake? Expected
     {
         get => Current.Value;
@@ -56,11 +58,19 @@ internal static unsafe partial class OpenSslHandshake
         }
     }
 
-    // .NET may be configured to use a different OpenSSL than the one found here.
-    private static bool Install()
-        => Os.IsLinux && NativeLibrary.TryLoad(Ssl, out _) && NativeLibrary.TryLoad(Crypto, out _)
-            && SafeEvpPKeyHandle.OpenSslVersion >> 28 == MajorVersion
-            && NewIndex(ContextClass, 0, 0, &OnContext, 0, 0) >= 0;
+    private static OpenSslFunctions? Install()
+    {
+        try
+        {
+            var native = OpenSslLibrary.InUse is { } library ? new OpenSslFunctions(library) : null;
+            delegate* unmanaged[Cdecl]<nint, nint, nint, int, nint, nint, void> onContext = &OnContext;
+            return native is not null && native.NewIndex(ContextClass, 0, 0, onContext, 0, 0) >= 0 ? native : null;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            return null;
+        }
+    }
 
     // Called for every new OpenSSL context, including the host application's, which are left alone. The context is not fully
     // initialized yet, so only a field is set.
@@ -71,7 +81,7 @@ internal static unsafe partial class OpenSslHandshake
         {
             if (Current.Value is not null)
             {
-                SetInfoCallback(context, &OnProgress);
+                Native.SetInfoCallback(context, (delegate* unmanaged[Cdecl]<nint, int, int, void>)&OnProgress);
             }
         }
         catch (Exception)
@@ -100,7 +110,7 @@ internal static unsafe partial class OpenSslHandshake
     {
         if (handshake.Others is not null)
         {
-            SetVerify(ssl, DemandCertificate, &OnCertificate);
+            Native.SetVerify(ssl, DemandCertificate, (delegate* unmanaged[Cdecl]<int, nint, int>)&OnCertificate);
         }
 
         if (handshake.ForbidsResumption)
@@ -110,12 +120,12 @@ internal static unsafe partial class OpenSslHandshake
 
         if (handshake.Certificate is { } shown)
         {
-            ClearCertificates(ssl);
-            _ = UseCertificate(ssl, shown.Certificate.Handle);
-            UsePrivateKey(ssl, shown.Key);
+            Native.ClearCertificates(ssl);
+            _ = Native.UseCertificate(ssl, shown.Certificate.Handle);
+            Native.UsePrivateKey(ssl, shown.Key.DangerousGetHandle());
             foreach (var issuer in shown.Issuers)
             {
-                Control(ssl, AddChainCertificate, 1, issuer.Handle);
+                Native.Control(ssl, AddChainCertificate, 1, issuer.Handle);
             }
 
             GC.KeepAlive(shown);
@@ -126,11 +136,12 @@ internal static unsafe partial class OpenSslHandshake
     {
         // A ticket is then only a key of the session cache. TLS 1.3 must still send one: it carries the ACK of the
         // client's last handshake message, for which a client without TCP_NODELAY would wait 40 ms.
-        _ = SetOptions(ssl, NoTicket);
+        _ = Native.SetOptions(ssl, NoTicket);
 
         // A server that verifies clients neither caches nor resumes a session without an id context. The sessions of
         // another listener with the same certificate, and so the same cache, have one, and do not match.
-        _ = SetSessionIdContext(ssl, ""u8, length: 0);
+        byte empty = 0;
+        _ = Native.SetSessionIdContext(ssl, &empty, 0);
     }
 
     // Called for each certificate in the chain; the decision is made at the leaf. OpenSSL's own verdict is ignored because it does not
@@ -140,12 +151,12 @@ internal static unsafe partial class OpenSslHandshake
     {
         try
         {
-            using var presented = new X509Certificate2(GetCertificate(verification));
+            using var presented = new X509Certificate2(Native.GetCertificate(verification));
             if (Current.Value is { } handshake && !handshake.HasAccepted(presented) && !IsAcceptable(presented, verification, handshake))
             {
                 // This chooses the alert, by which the other side tells a wrong clock from a revoked key.
                 var isAboutDates = handshake.ReportsDates && TlsFailure.IsAboutDates(handshake.Refusal?.Message ?? "");
-                SetVerificationError(verification, isAboutDates ? CertificateExpired : CertificateRejected);
+                Native.SetVerificationError(verification, isAboutDates ? CertificateExpired : CertificateRejected);
                 return No;
             }
         }
@@ -161,10 +172,10 @@ internal static unsafe partial class OpenSslHandshake
         var sent = new X509Certificate2Collection();
         try
         {
-            var all = GetSent(verification);
-            for (var i = 0; i < CountOf(all); i++)
+            var all = Native.GetSent(verification);
+            for (var i = 0; i < Native.CountOf(all); i++)
             {
-                sent.Add(new X509Certificate2(ValueAt(all, i)));
+                sent.Add(new X509Certificate2(Native.ValueAt(all, i)));
             }
 
             return handshake.Accepts(presented, sent);

@@ -61,6 +61,17 @@ public sealed class PeerTlsRulesSpec : IDisposable
         Assert.All([one, two], reason => Assert.Equal(!hasAnother, TlsFailure.IsAboutDates(reason!)));
     }
 
+    [LinuxFact("an alert from OpenSSL")]
+    public async Task Caller_whose_certificate_has_expired_only_for_its_peer_learns_that_from_the_alert()
+    {
+        var issued = _root.Issue("expired", validFor: TimeSpan.FromHours(1));
+        var caller = FilesOf(_root, "two") with { Certificate = issued.CertificatePath, Key = issued.KeyPath };
+
+        var (_, calling) = await ShakeHandsAsync(FilesOf(_root, "one"), caller);
+
+        Assert.Equal("remote error: tls: expired certificate", calling);
+    }
+
     [Theory]
     [InlineData(null, AnyUsage, true)]
     [InlineData(AnyUsage, null, true)]
