@@ -4,6 +4,7 @@
 # usage: Specs/long.sh [PART...] [OPTIONS for 'dotnet test']
 #
 #   specs        every spec at full length: all variations, new seeds, longer chaos runs, and coverage-guided fuzzing
+#   soak         three members under churn and faults for an hour, or for SOAK_SECONDS; nothing may keep growing
 #   trimmed      the application API's contract in a trimmed application, and in a NativeAOT one
 #   aspire       the Aspire integration and its sample, from the built packages
 #   model        the model of recovery and membership, within larger bounds
@@ -34,6 +35,7 @@ source "$(dirname "$0")/build.sh"
 
 # The part 'matrix' runs the one spec that needs its script.
 part_specs() { with_program && "$root/test.sh" --filter 'FullyQualifiedName!~Cells_of_the_command' "$@"; }
+part_soak() { with_program && "$root/Specs/Benchmarks/soak.py" --ours "$ACTOR_ETCD_BINARY" --seconds "${SOAK_SECONDS:-3600}"; }
 part_aspire() { with_program && "$root/Specs/Aspire/run.sh" "$ACTOR_ETCD_BINARY"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_mutation() { "$root/Specs/Mutation/run.sh" && "$root/Specs/Mutation/run.sh" --no-build --sample $RANDOM; }
@@ -89,8 +91,8 @@ part_disk-errors() {
     ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 }
 
-all=(specs trimmed aspire model mutation deployment guest kubelet buckets tenants isolation large applications matrix
-  pair kubeadm installer arm64 portable format site disk-errors)
+all=(specs soak trimmed aspire model mutation deployment guest kubelet buckets tenants isolation large
+  applications matrix pair kubeadm installer arm64 portable format site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

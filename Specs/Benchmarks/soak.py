@@ -1,0 +1,266 @@
+#!/usr/bin/env python3
+"""Three members with the settings of 'init' and a backup get Kubernetes-like traffic and a fault every minute.
+
+m1 is never restarted. Exits with 1 unless its memory, mappings, descriptors, threads, files and p99 level off, the
+traffic was served, and the members and the backup agree at the end.
+"""
+import argparse
+import asyncio
+import contextlib
+import itertools
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import ssl
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from churn import Churn
+from levelling import SAMPLES_MIN, Slack, check_planted_series, levels, levels_off
+from local_cluster import free_ports
+
+MEMBERS = SURVIVOR, *OTHERS = "m1", "m2", "m3"
+SAMPLE_SECONDS, AWAY_SECONDS, READY_SECONDS = 5, 5, 120
+FAILED_SHARE_MAX = 0.25
+
+# Half an hour lies between the levels that are compared, so anything that each fault leaves behind exceeds these.
+SLACKS = {
+    "anon MB": Slack(0.1, 8), "mappings": Slack(0.05, 10), "descriptors": Slack(0, 8), "threads": Slack(0, 3),
+    "files": Slack(0.1, 3), "disk MB": Slack(0.15, 64), "backup files": Slack(0.25, 20), "backup MB": Slack(0.25, 64),
+    "p99 ms": Slack(0.5, 10),
+}
+
+
+def variables_in(file):
+    return dict(re.findall(r'^(?:export )?(ETCD\w+)="(.*)"$', file.read_text(), re.MULTILINE))
+
+
+def files_and_megabytes(directory):
+    sizes = []
+    for parent, _, names in os.walk(directory):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):
+                sizes.append(os.stat(os.path.join(parent, name)).st_blocks * 512)
+    return len(sizes), sum(sizes) / 1e6
+
+
+class Cluster:
+    """Follows the steps that 'init' prints, with a directory in place of each host."""
+
+    def __init__(self, program, home):
+        self.program, self.home, self.running, self._state = program, home, {}, "new"
+        self.backup = f"file://{home}/backup"
+
+        # A member's peer port is the one after its client port.
+        free = free_ports(20)
+        self.ports = dict(zip(MEMBERS, (port for port in free if port % 2 == 0 and port + 1 in free)))
+
+    async def create(self):
+        await self.run("init", *(f"--member={name}=127.0.0.1:{port}" for name, port in self.ports.items()), "--out=.")
+        for name in MEMBERS:
+            self.start(name)
+        await self.await_healthy()
+        for command in ("user add root --no-password", "user grant-role root root", "auth enable"):
+            await self.ctl(command)
+        self._state = "existing"
+
+    def start(self, name):
+        settings = {key: value.replace("/etc/etcd", str(self.home / name))
+                    for key, value in variables_in(self.home / name / "etcd.conf").items()}
+        settings.update(ETCD_DATA_DIR=str(self.data_of(name)), ETCD_INITIAL_CLUSTER_STATE=self._state,
+                        ETCD_BACKUP_URL=self.backup, ETCD_BACKUP_RETENTION="1m")
+        with open(self.home / f"{name}.log", "a") as log:
+            self.running[name] = subprocess.Popen(
+                [self.program], env={**os.environ, **settings}, stdout=log, stderr=log)
+
+    async def stop(self, name, how):
+        process = self.running.pop(name)
+        process.send_signal(how)
+        await asyncio.to_thread(process.wait, READY_SECONDS)
+
+    def close(self):
+        for process in self.running.values():
+            process.kill()
+            process.wait()
+
+    def data_of(self, name):
+        return self.home / f"{name}.etcd"
+
+    def tls_context(self):
+        context = ssl.create_default_context(cafile=self.home / "admin/ca.pem")
+        context.load_cert_chain(self.home / "admin/client.pem", self.home / "admin/client-key.pem")
+        context.set_alpn_protocols(["h2"])
+        return context
+
+    async def run(self, *arguments):
+        done = await asyncio.to_thread(
+            subprocess.run, [self.program, *arguments], cwd=self.home, capture_output=True, text=True)
+        if done.returncode:
+            raise RuntimeError(f"{' '.join(arguments[:3])} failed: {done.stderr[-500:]}{done.stdout[-500:]}")
+        return done.stdout
+
+    async def ctl(self, command, members=MEMBERS):
+        endpoints = ",".join(f"https://127.0.0.1:{self.ports[name]}" for name in members)
+        return await self.run("ctl", *command.split(), f"--endpoints={endpoints}", "--command-timeout=30s",
+                              "--cacert=admin/ca.pem", "--cert=admin/client.pem", "--key=admin/client-key.pem")
+
+    async def retry(self, work):
+        deadline = time.monotonic() + READY_SECONDS
+        while time.monotonic() < deadline:
+            self.check_running()
+            with contextlib.suppress(RuntimeError):
+                return await work()
+            await asyncio.sleep(0.5)
+        return await work()
+
+    async def await_healthy(self):
+        await self.retry(lambda: self.ctl("endpoint health"))
+
+    def check_running(self):
+        for name, process in self.running.items():
+            if process.poll() is not None:
+                raise ChildProcessError(f"{name} has exited with {process.returncode}")
+
+
+class Faults:
+    """Every kind comes once before any comes again, and each ends with a healthy cluster."""
+
+    def __init__(self, cluster, seed):
+        self._cluster, self._random = cluster, random.Random(seed)
+
+    async def run(self, every, count):
+        kinds = [self.kill, self.terminate, self.replace_disk, self.pause, self.move_leader, self.maintain]
+        rounds = itertools.chain.from_iterable(self._random.sample(kinds, len(kinds)) for _ in itertools.count())
+        began = time.monotonic()
+        for number, kind in zip(range(count), rounds):
+            await asyncio.sleep(began + (number + 0.5) * every - time.monotonic())
+            name = self._random.choice(MEMBERS if kind in (self.pause, self.move_leader) else OTHERS)
+            print(f"fault: {kind.__name__} {SURVIVOR if kind == self.maintain else name}", flush=True)
+            await kind(name)
+            await self._cluster.await_healthy()
+
+    async def kill(self, name, how=signal.SIGKILL):
+        await self._cluster.stop(name, how)
+        await asyncio.sleep(AWAY_SECONDS)
+        self._cluster.start(name)
+
+    async def terminate(self, name):
+        await self.kill(name, signal.SIGTERM)
+
+    async def replace_disk(self, name):
+        await self._cluster.stop(name, signal.SIGKILL)
+        await asyncio.to_thread(shutil.rmtree, self._cluster.data_of(name))
+        self._cluster.start(name)
+
+    async def pause(self, name):
+        self._cluster.running[name].send_signal(signal.SIGSTOP)
+        await asyncio.sleep(AWAY_SECONDS)
+        self._cluster.running[name].send_signal(signal.SIGCONT)
+
+    async def move_leader(self, name):
+        status = json.loads(await self._cluster.ctl("endpoint status -w json", [name]))[0]["Status"]
+        await self._cluster.retry(lambda: self._cluster.ctl(f"move-leader {status['header']['member_id']:x}"))
+
+    async def maintain(self, _):
+        for command in ("snapshot save snapshot.db", "defrag"):
+            await self._cluster.retry(lambda: self._cluster.ctl(command, [SURVIVOR]))
+
+
+async def sample(cluster, churn, count):
+    """Returns a series for each name in SLACKS."""
+    process, rows = Path(f"/proc/{cluster.running[SURVIVOR].pid}"), []
+    print("second" + "".join(f"{name:>13}" for name in SLACKS), flush=True)
+    began = time.monotonic()
+    for number in range(1, count + 1):
+        await asyncio.sleep(began + number * SAMPLE_SECONDS - time.monotonic())
+        cluster.check_running()
+        status = dict(line.split(":", 1) for line in (process / "status").read_text().splitlines())
+        latencies = sorted(churn.latencies[cluster.ports[SURVIVOR]]) or [SAMPLE_SECONDS]
+        churn.latencies.clear()
+        rows.append([
+            int(status["RssAnon"].split()[0]) * 1024 / 1e6, len((process / "maps").read_text().splitlines()),
+            len(os.listdir(process / "fd")), int(status["Threads"]), *files_and_megabytes(cluster.data_of(SURVIVOR)),
+            *files_and_megabytes(cluster.home / "backup"), 1000 * latencies[len(latencies) * 99 // 100]])
+        if number % max(1, count // 60) == 0:
+            print(f"{number * SAMPLE_SECONDS:6}" + "".join(f"{value:13.0f}" for value in rows[-1]), flush=True)
+    return dict(zip(SLACKS, zip(*rows)))
+
+
+async def compare_members(cluster):
+    hashes = [entry["HashKV"] for entry in json.loads(await cluster.ctl("endpoint hashkv -w json"))]
+    if len({(each["header"]["revision"], each["hash"]) for each in hashes}) != 1:
+        raise RuntimeError(f"the members differ: {hashes}")
+
+
+def problems_of(series, churn):
+    for name, slack in SLACKS.items():
+        print(f"{name}: {', '.join(f'{level:.0f}' for level in levels(series[name]))}")
+        if not levels_off(series[name], slack):
+            yield f"{name} keeps growing"
+
+    # A member that gets no traffic levels off too.
+    print(", ".join(f"{name}: {count}" for name, count in sorted(churn.counts.items())))
+    for name in (step.__name__ for step, *_ in churn.steps):
+        done, failed = churn.counts[name], churn.counts[f"failed {name}"]
+        if failed >= FAILED_SHARE_MAX * (done + failed):
+            yield f"{name} failed {failed} of {done + failed} times"
+    if not churn.counts["event"]:
+        yield "no watch got an event"
+    yield from churn.violations[:10]
+
+
+async def soak(cluster, options):
+    await cluster.create()
+    churn = Churn(list(cluster.ports.values()), cluster.tls_context(), options.seed)
+    traffic = asyncio.create_task(churn.run())
+    series, _ = await asyncio.gather(
+        sample(cluster, churn, options.seconds // SAMPLE_SECONDS),
+        Faults(cluster, options.seed).run(options.fault_every, options.seconds // options.fault_every))
+    churn.is_over = True
+    await traffic
+    problems = list(problems_of(series, churn))
+    await cluster.retry(lambda: compare_members(cluster))
+
+    # Retention would delete what the verification reads.
+    for name in MEMBERS:
+        await cluster.stop(name, signal.SIGTERM)
+    await cluster.run("utl", "backup", "verify", cluster.backup)
+    return problems
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--ours", default="bin/actor-etcd", help="the published program")
+    parser.add_argument("--seconds", type=int, default=3600, help="short runs may end before the files level off")
+    parser.add_argument("--fault-every", type=int, default=60, metavar="SECONDS")
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30), help="chooses the faults")
+    options = parser.parse_args()
+    if options.seconds < SAMPLES_MIN * SAMPLE_SECONDS:
+        parser.error(f"--seconds must be at least {SAMPLES_MIN * SAMPLE_SECONDS}")
+    if options.fault_every < 2 * AWAY_SECONDS:
+        parser.error(f"--fault-every must be at least {2 * AWAY_SECONDS}")
+    if not os.access(options.ours, os.X_OK):
+        parser.error(f"{options.ours} is no program; run 'dotnet publish Host -c Release -o bin', or pass --ours")
+    check_planted_series()
+    print(f"seed {options.seed}")
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+    home = Path(tempfile.mkdtemp(prefix="actor-etcd-soak-"))
+    with contextlib.closing(Cluster(os.path.abspath(options.ours), home)) as cluster:
+        try:
+            problems = asyncio.run(soak(cluster, options))
+        except (RuntimeError, ChildProcessError, subprocess.TimeoutExpired) as failure:
+            problems = [str(failure)]
+    if problems:
+        sys.exit("\n".join(["FAILED:", *problems, f"the logs and the data are in {home}"]))
+    shutil.rmtree(home)
+    print("everything levels off")
+
+
+if __name__ == "__main__":
+    main()
