@@ -13,8 +13,6 @@ internal static partial class LinuxFiles
     private const int EmptyPath = 0x1000;
     private const int WantInode = 0x100;
     private const int WantLinks = 0x4;
-    private const int WantChangeTime = 0x80;
-    private const int NoFollow = 0x100;
     private const int NoSuchFile = 2;
     private const int Interrupted = 4;
     private const int NotADirectory = 20;
@@ -67,15 +65,6 @@ internal static partial class LinuxFiles
         Statx(WorkingDirectory, path, 0, WantInode, out var first) == 0
         && Statx(WorkingDirectory, other, 0, WantInode, out var second) == 0
         && first.Device == second.Device;
-
-    /// <summary>The inode's ctime, which a copy or a rename does not preserve; null if it is unknown.</summary>
-    public static DateTimeOffset? ChangeTime(string path, bool followsLink) =>
-        Os.IsLinux
-        && Statx(WorkingDirectory, path, followsLink ? 0 : NoFollow, WantChangeTime, out var status) == 0
-        && (status.Mask & WantChangeTime) != 0
-            ? DateTimeOffset.FromUnixTimeSeconds(status.ChangeSeconds)
-                .AddTicks(status.ChangeNanoseconds / TimeSpan.NanosecondsPerTick)
-            : null;
 
     public static bool IsOnLocalDisk(SafeFileHandle file) => Fstatfs(file, out var volume) == 0 && volume.Type is Ext4 or Xfs or Btrfs;
 
@@ -179,12 +168,6 @@ internal static partial class LinuxFiles
 
         [FieldOffset(32)]
         public ulong Inode;
-
-        [FieldOffset(96)]
-        public long ChangeSeconds;
-
-        [FieldOffset(104)]
-        public uint ChangeNanoseconds;
 
         [FieldOffset(136)]
         public ulong Device;

@@ -13,12 +13,9 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 internal sealed class AuthFile
 {
     private readonly Dictionary<string, PasswordFile> _passwordFiles = [];
-    private readonly Func<string, long> _writeTimeOf;
 
-    private AuthFile(Document document, string path, Func<string, long> writeTimeOf)
+    private AuthFile(Document document, string directory)
     {
-        var directory = Path.GetDirectoryName(path) ?? "";
-        (_writeTimeOf, WrittenAt) = (writeTimeOf, writeTimeOf(path));
         Prunes = document.Prune;
         Roles = [.. (document.Roles ?? []).Select(static role => RoleOf(role.Key, role.Value ?? []))];
         Users = [.. (document.Users ?? []).Select(user => UserOf(user.Key, user.Value ?? new(null, null), directory))];
@@ -39,23 +36,19 @@ internal sealed class AuthFile
     /// <summary>Identifies what the file declares, apart from passwords, paths and order. It is stored.</summary>
     public Bytes Digest { get; }
 
-    /// <inheritdoc cref="WriteTime"/>
-    public long WrittenAt { get; }
-
     /// <summary>
     /// The passwords with which this process has applied the file; null until it has. A node that restarts within the
     /// process must not apply it again: without a record, that would undo what other members' newer files did.
     /// </summary>
     public ImmutableDictionary<string, string>? AppliedPasswords { get; set; }
 
-    /// <param name="writeTimeOf">Replaces <see cref="WriteTime"/> in generated histories.</param>
     /// <exception cref="ConfigException">The file is missing or invalid.</exception>
-    public static AuthFile Read(string path, Func<string, long>? writeTimeOf = null)
+    public static AuthFile Read(string path)
     {
         try
         {
             var document = JsonSerializer.Deserialize(File.ReadAllText(path), AuthFileJson.Default.Document);
-            return new AuthFile(document ?? new(null, null), path, writeTimeOf ?? WriteTime.Of);
+            return new AuthFile(document ?? new(null, null), Path.GetDirectoryName(path) ?? "");
         }
         catch (Exception failure) when (failure is ConfigException or JsonException or ArgumentException
             or IOException or UnauthorizedAccessException)
@@ -77,10 +70,6 @@ internal sealed class AuthFile
             .ToImmutableDictionary(static user => user.Name, static user => user.PasswordFile!.Password!);
         return (passwords, [.. _passwordFiles.Values.Select(static file => file.Problem).OfType<string>()]);
     }
-
-    /// <summary>A new auth file may name an older password file, so it renews its passwords too.</summary>
-    public long PasswordWrittenAt(string name)
-        => Math.Max(WrittenAt, Users.First(user => user.Name == name).PasswordFile!.WrittenAt);
 
     private static AuthRole RoleOf(string name, Grant?[] grants)
     {
@@ -130,7 +119,7 @@ internal sealed class AuthFile
     }
 
     private PasswordFile PasswordFileAt(string path)
-        => _passwordFiles.TryGetValue(path, out var known) ? known : _passwordFiles[path] = new(path, _writeTimeOf);
+        => _passwordFiles.TryGetValue(path, out var known) ? known : _passwordFiles[path] = new PasswordFile(path);
 
     private DeclaredUser UserOf(string name, User user, string directory)
     {

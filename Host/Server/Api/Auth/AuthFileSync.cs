@@ -83,7 +83,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         if (isOrphaned && !_wasOrphaned)
         {
             logger.LogWarning("no member has the current --auth-file, whose users and roles still apply; "
-                + "write the file that you want to a member's host again, and restart that member");
+                + "restart the members with the file that you want");
         }
 
         _wasOrphaned = isOrphaned;
@@ -109,7 +109,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
     }
 
     private DeclarationPlanner PlannerOf(ImmutableDictionary<string, string> passwords)
-        => new(file, passwords, cluster.Self, bcrypt, cluster.Now.ToUnixTimeMilliseconds());
+        => new(file, passwords, cluster.Self, bcrypt);
 
     private async Task RunAsync(DeclarationStep step, ImmutableDictionary<string, string> passwords)
     {

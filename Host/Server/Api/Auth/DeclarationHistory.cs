@@ -21,46 +21,24 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
     public bool Knows(MemberId member) => Versions.Any(version => version.Members.Contains(member));
 
     /// <summary>
-    /// The versions that the member's value must be compared with: its own and the newer ones, or all for a new member.
-    /// One in between shows that its host got a change and missed the next. Any other value may be a change,
-    /// even a return to an earlier one.
+    /// Records that the member has one of the versions. An earlier one is current again once every member has it.
+    /// Nothing tells one member's rollback from a stale host: neither its last version, nor the times of its files.
     /// </summary>
-    public IEnumerable<DeclaredVersion> CandidatesFor(MemberId member)
-        => Versions.Take(Versions.TakeWhile(version => !version.Members.Contains(member)).Count() + 1);
-
-    /// <summary>Whether a member's value is to replace the current version.</summary>
-    /// <param name="known">The candidate that has this value; null if none has.</param>
-    /// <param name="writtenAt">When the member's host got the value.</param>
-    /// <param name="now">The time on that host.</param>
-    public bool IsSupersededBy(DeclaredVersion? known, long writtenAt, long now)
+    public DeclarationHistory With(MemberId member, DeclaredVersion known, bool supersedes)
     {
-        if (Versions is not [var current, ..])
-        {
-            return true;
-        }
-
-        // One host's fast clock must not keep the others from changing anything.
-        var currentAt = current.WrittenAt <= now ? current.WrittenAt : 0;
-        return known is null
-            ? writtenAt >= currentAt
-            : IsOrphaned && writtenAt > currentAt && !ReferenceEquals(known, current);
+        var held = known with { Members = known.Members.Add(member) };
+        var others = Versions.Remove(known)
+            .Select(version => version with { Members = version.Members.Remove(member) }).ToImmutableArray();
+        var isUnanimous = others.All(static version => version.Members.IsEmpty);
+        return new(others.Insert(supersedes && isUnanimous ? 0 : Versions.IndexOf(known), held));
     }
 
-    /// <summary>Records that the member has one of the versions.</summary>
-    public DeclarationHistory With(MemberId member, DeclaredVersion known) => new(
-    [
-        .. Versions.Select(version => version with
-        {
-            Members = ReferenceEquals(version, known) ? version.Members.Add(member) : version.Members.Remove(member),
-        }),
-    ]);
-
     /// <summary>Records that the member has a new version. The first version is always the current one.</summary>
-    public DeclarationHistory WithNew(MemberId member, Bytes fingerprint, long writtenAt, bool supersedes)
+    public DeclarationHistory WithNew(MemberId member, Bytes fingerprint, bool supersedes)
     {
-        var added = new DeclaredVersion(fingerprint, [], writtenAt);
+        var added = new DeclaredVersion(fingerprint, []);
         var position = supersedes || Versions.IsEmpty ? 0 : 1;
-        return new DeclarationHistory(Versions.Insert(position, added)).With(member, added);
+        return new DeclarationHistory(Versions.Insert(position, added)).With(member, added, supersedes: false);
     }
 
     /// <summary>Forgets removed members, and then the oldest versions.</summary>
@@ -73,5 +51,4 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
 
 /// <param name="Fingerprint">The digest of an auth file, or the bcrypt hash of a password.</param>
 /// <param name="Members">Those that had this version last.</param>
-/// <param name="WrittenAt">The <see cref="WriteTime"/> of the file that brought it.</param>
-internal sealed record DeclaredVersion(Bytes Fingerprint, ImmutableSortedSet<MemberId> Members, long WrittenAt);
+internal sealed record DeclaredVersion(Bytes Fingerprint, ImmutableSortedSet<MemberId> Members);

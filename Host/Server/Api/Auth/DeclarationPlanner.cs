@@ -18,9 +18,8 @@ internal enum DeclarationStep
 
 /// <summary>Decides what one member's auth file makes of the users, the roles and their record.</summary>
 /// <param name="passwords">The passwords that the step concerns, by user.</param>
-/// <param name="now">In Unix milliseconds.</param>
 internal sealed class DeclarationPlanner(
-    AuthFile file, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt, long now)
+    AuthFile file, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt)
 {
     // A conflict with another member repeats the plan, which must then be quick.
     private readonly Dictionary<(Bytes Hash, string Password), bool> _comparisons = [];
@@ -36,7 +35,7 @@ internal sealed class DeclarationPlanner(
         if (!isCurrent && step != DeclarationStep.Register)
         {
             warnings.Add("the cluster has applied a newer --auth-file, so this member applies only changed "
-                + "passwords; restart it with the current file, or with a new one");
+                + "passwords; restart it with the current file. A rollback applies once every member has restarted");
         }
 
         // The last member with the current file may have left, and a leaked password must still be replaceable. But a
@@ -76,17 +75,14 @@ internal sealed class DeclarationPlanner(
 
     private DeclarationRecord WithFile(DeclarationRecord record, DeclarationStep step)
     {
-        var history = record.File;
-        var known = history.CandidatesFor(self).FirstOrDefault(version => version.Fingerprint == file.Digest);
-        var supersedes = step == DeclarationStep.Start && history.IsSupersededBy(known, file.WrittenAt, now);
-        history = known is not null && !supersedes
-            ? history.With(self, known)
-            : history.WithNew(self, file.Digest, file.WrittenAt, supersedes);
+        var supersedes = step == DeclarationStep.Start;
+        if (record.File.Versions.FirstOrDefault(version => version.Fingerprint == file.Digest) is { } known)
+        {
+            record = record with { File = record.File.With(self, known, supersedes) };
+            return record.File.IsCurrentAt(self) ? WithNames(record) : record;
+        }
 
-        // A registering member has applied its file, so those names are declared even if another file is current.
-        var isApplied = history.IsCurrentAt(self) || (known is null && step == DeclarationStep.Register);
-        record = record with { File = history };
-        return isApplied ? WithNames(record) : record;
+        return WithNames(record with { File = record.File.WithNew(self, file.Digest, supersedes) });
     }
 
     private DeclarationRecord WithNames(DeclarationRecord record) => record with
@@ -102,12 +98,10 @@ internal sealed class DeclarationPlanner(
         {
             // Beside a superseded file, a password is a change only if the member is known to have had another.
             var history = record.Passwords.GetValueOrDefault(name, DeclarationHistory.Empty);
-            var mayChange = step != DeclarationStep.Register && (record.File.IsCurrentAt(self) || history.Knows(self));
-            var (known, writtenAt) = (await FindAsync(history, passwords[name]), file.PasswordWrittenAt(name));
-            var supersedes = mayChange && history.IsSupersededBy(known, writtenAt, now);
-            history = known is not null && !supersedes
-                ? history.With(self, known)
-                : history.WithNew(self, await HashAsync(name, auth), writtenAt, supersedes);
+            var supersedes = step != DeclarationStep.Register && (record.File.IsCurrentAt(self) || history.Knows(self));
+            history = await FindAsync(history, passwords[name]) is { } known
+                ? history.With(self, known, supersedes)
+                : history.WithNew(self, await HashAsync(name, auth), supersedes);
             record = record with { Passwords = record.Passwords.SetItem(name, history) };
         }
 
@@ -128,7 +122,7 @@ internal sealed class DeclarationPlanner(
             else if (!record.Passwords[user.Name].IsCurrentAt(self))
             {
                 warnings.Add($"the cluster has applied a newer password of the user {user.Name}, which stays; "
-                    + "put that or a new one into this member's password file");
+                    + "put that into this member's password file. An earlier one applies once every member has it");
             }
             else if (await HashAsync(user.Name, auth) is var hash && hash != user.PasswordHash)
             {
@@ -155,7 +149,7 @@ internal sealed class DeclarationPlanner(
 
     private async Task<DeclaredVersion?> FindAsync(DeclarationHistory history, string password)
     {
-        foreach (var version in history.CandidatesFor(self))
+        foreach (var version in history.Versions)
         {
             if (await IsOfAsync(version.Fingerprint, password))
             {

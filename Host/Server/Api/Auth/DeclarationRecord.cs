@@ -48,8 +48,8 @@ internal sealed record DeclarationRecord(
     private static KeyValuePair<string, DeclarationHistory> ReadPassword(ProtoFields fields)
         => new(fields.String(1), new(fields.Messages(2, ReadVersion)));
 
-    private static DeclaredVersion ReadVersion(ProtoFields fields) => new(
-        fields.Bytes(1), [.. fields.Messages(2, static member => new MemberId(member.UInt64(1)))], fields.Int64(3));
+    private static DeclaredVersion ReadVersion(ProtoFields fields)
+        => new(fields.Bytes(1), [.. fields.Messages(2, static member => new MemberId(member.UInt64(1)))]);
 
     private static void Write(ProtoBuffer writer, KeyValuePair<string, DeclarationHistory> password)
     {
@@ -61,6 +61,5 @@ internal sealed record DeclarationRecord(
     {
         writer.Bytes(1, version.Fingerprint.Span);
         writer.Messages(2, version.Members, static (nested, member) => nested.UInt64(1, member.Value));
-        writer.Int64(3, version.WrittenAt);
     }
 }

@@ -13,8 +13,6 @@ internal interface IAuthCluster
 
     AuthState Auth { get; }
 
-    DateTimeOffset Now { get; }
-
     /// <summary>Whether every member is known to support <see cref="DeclareUsersRequest"/>.</summary>
     bool SupportsRecord { get; }
 
@@ -31,8 +29,6 @@ internal sealed class AuthCluster(EtcdNode node) : IAuthCluster
     public IEnumerable<MemberId> Members => node.Members.Members.Keys;
 
     public AuthState Auth => node.Auth;
-
-    public DateTimeOffset Now => TimeProvider.System.GetUtcNow();
 
     public bool SupportsRecord => node.ClusterLevel >= DeclareUsersRequest.Level;
 

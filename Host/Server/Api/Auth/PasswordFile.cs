@@ -5,15 +5,12 @@ using ActorEtcd.Persistence;
 namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>The password of a declared user. While its file is unusable, the last valid password stays.</summary>
-internal sealed class PasswordFile(string path, Func<string, long> writeTimeOf)
+internal sealed class PasswordFile(string path)
 {
     private SecretFile? _file;
 
     /// <summary>Null until the file has had a valid password.</summary>
     public string? Password { get; private set; }
-
-    /// <summary>The <see cref="WriteTime"/> of the file when it first had that password.</summary>
-    public long WrittenAt { get; private set; }
 
     /// <summary>Why the last <see cref="Refresh"/> found no valid password; null if it did.</summary>
     public string? Problem { get; private set; }
@@ -26,10 +23,7 @@ internal sealed class PasswordFile(string path, Func<string, long> writeTimeOf)
             _file = _file is { IsPipe: true } ? _file : new SecretFile(path);
             var text = _file.ReadText();
             Problem = ProblemOf(text);
-            if (Problem is null && text != Password)
-            {
-                (Password, WrittenAt) = (text, writeTimeOf(path));
-            }
+            Password = Problem is null ? text : Password;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -16,9 +16,8 @@ using Grants = System.Collections.Immutable.ImmutableSortedDictionary<string, st
 namespace ActorEtcd.Specs.Host.Server.Api.Auth;
 
 /// <summary>
-/// Three hosts whose files are updated late or never, and which restart, are replaced, restored and put back to an
-/// earlier image, while an operator also changes users by hand. After each step, access must be that of the
-/// <see cref="AccessModel"/>.
+/// Three hosts whose files are updated late or never, and which restart, are replaced, restored and rolled back, while
+/// an operator also changes users by hand. After each step, access must be that of the <see cref="AccessModel"/>.
 /// </summary>
 internal sealed class AccessHistory(string directory, int seed)
 {
@@ -38,7 +37,6 @@ internal sealed class AccessHistory(string directory, int seed)
     private AccessModel _model = new();
     private AccessModel? _saved;
     private ulong _lastId = 3;
-    private long _clock;
 
     public int StaleStarts { get; private set; }
 
@@ -50,13 +48,11 @@ internal sealed class AccessHistory(string directory, int seed)
         var roles = ImmutableSortedDictionary<string, Grants>.Empty;
         _files.Add(new(false, ImmutableSortedDictionary.CreateRange([root]), roles));
         _files.Add(Edited(Edited(Edited(_files[0]))));
-        _hosts = [.. _cluster.Members.Select(id => new Machine(Path.Combine(directory, $"{id}"), id, _files[0]))];
+        _hosts = [.. _cluster.Members.Select(id => new Machine(Path.Combine(directory, $"{id}"), id, _files[^1]))];
         foreach (var host in _hosts)
         {
-            Push(host, _files[^1]);
-            Array.ForEach([.. UserNames, "root"], user => Write(host, user, Passwords[0], ++_clock));
+            Array.ForEach([.. UserNames, "root"], user => Write(host, user, Passwords[0]));
             await StartAsync(host);
-            host.TakeImage();
         }
 
         // The model never forgets a version.
@@ -83,10 +79,10 @@ internal sealed class AccessHistory(string directory, int seed)
            select right,
     ];
 
-    private static void Write(Machine host, string user, string? password, long at)
+    private static void Write(Machine host, string user, string? password)
     {
         var path = Path.Combine(host.Folder, user);
-        host.Passwords[user] = (password, at);
+        host.Passwords[user] = password;
         File.Delete(path);
         if (password is not null)
         {
@@ -96,26 +92,28 @@ internal sealed class AccessHistory(string directory, int seed)
 
     private async Task StepAsync(Machine host)
     {
-        switch (_random.Next(-3, 20))
+        switch (_random.Next(-2, 20))
         {
-            case -3:
-                host.TakeImage();
-                break;
             case -2:
-                await PutBackAsync(host);
+                await PutBackAsync(host, Pick(_files), Pick(Passwords));
                 break;
             case -1:
-                // Its member reads this file only at its next start.
-                _files.Add(Edited(_files[^1]));
-                Push(host, _files[^1]);
+                var (file, password) = (Pick(_files), Pick(Passwords));
+                foreach (var each in _hosts)
+                {
+                    await PutBackAsync(each, file, password);
+                    Check();
+                }
+
+                Require(_model.Users["root"].Password == password, "a rollback of all hosts is not applied");
                 break;
             case < 3:
                 _files.Add(_random.Next(4) == 0 ? Pick(_files) : Edited(Edited(_files[^1])));
-                Push(host, _files[^1]);
+                host.File = _files[^1];
                 await StartAsync(host);
                 break;
             case < 5:
-                Push(host, _files[^1]);
+                host.File = _files[^1];
                 await StartAsync(host);
                 break;
             case < 8:
@@ -130,7 +128,7 @@ internal sealed class AccessHistory(string directory, int seed)
                 break;
             case < 14:
                 Replace(host);
-                Push(host, Pick(_files));
+                host.File = Pick(_files);
                 await StartAsync(host);
                 break;
             case < 17:
@@ -169,51 +167,42 @@ internal sealed class AccessHistory(string directory, int seed)
         };
     }
 
-    private void Push(Machine host, ModelFile file) => host.Stored = (file, ++_clock);
-
-    private Task PutBackAsync(Machine host)
+    private Task PutBackAsync(Machine host, ModelFile file, string rootPassword)
     {
-        _trace.Add($"{host.Id} is put back");
-        host.Stored = host.Image.File;
-        foreach (var (user, (password, at)) in host.Image.Passwords)
-        {
-            Write(host, user, password, at);
-        }
-
+        host.File = file;
+        Write(host, "root", rootPassword);
         return StartAsync(host);
     }
+
+    private Offer FileOf(Machine host) => new(host.Id, host.File.Json, _cluster.Members);
 
     private async Task StartAsync(Machine host)
     {
         var path = Path.Combine(host.Folder, "auth.json");
-        host.Running = host.Stored;
-        await File.WriteAllTextAsync(path, host.Running.File.Json);
+        await File.WriteAllTextAsync(path, host.File.Json);
         host.Loaded.Clear();
         _cluster.Interference = _cluster.Auth.IsEnabled && _random.Next(5) == 0 ? ChangeByHand : null;
         var before = _cluster.Auth;
-        host.Sync = await _cluster.StartAsync(
-            host.Id, path, name => name == path ? host.Stored.At : host.Passwords[Path.GetFileName(name)].At);
+        host.Sync = await _cluster.StartAsync(host.Id, path);
         _cluster.Interference = null;
         StaleStarts += _model.IsStale(FileOf(host)) ? 1 : 0;
-        var passwords = host.LoadChanged(_cluster.Members);
-        _trace.Add($"{FileOf(host)} starts with {string.Join(' ', passwords)}");
-        _model = _model.Apply(FileOf(host), host.Running.File, passwords, isStart: true);
+        var passwords = host.LoadChanged();
+        _trace.Add($"{host.Id} starts with {host.File.Json} and {string.Join(' ', passwords)}");
+        _model = _model.Apply(FileOf(host), host.File, passwords, isStart: true);
         CheckSingleChanges(before);
     }
-
-    private Offer FileOf(Machine host) => new(host.Id, host.Running.File.Json, host.Running.At, _cluster.Members);
 
     private async Task ChangePasswordFileAsync(Machine host)
     {
         var user = Pick([.. UserNames, "root"]);
-        Write(host, user, Pick<string?>([.. Passwords, .. Passwords, "", null]), ++_clock);
-        _trace.Add($"{host.Id} gets the password {host.Passwords[user]} of {user}");
+        Write(host, user, Pick<string?>([.. Passwords, .. Passwords, "", null]));
+        _trace.Add($"{host.Id} gets the password '{host.Passwords[user]}' of {user}");
         if (host.Sync is not null)
         {
             await host.Sync.RefreshAsync();
-            if (host.LoadChanged(_cluster.Members) is { Count: > 0 } changed)
+            if (host.LoadChanged() is { Count: > 0 } changed)
             {
-                _model = _model.Apply(FileOf(host), host.Running.File, changed, isStart: false);
+                _model = _model.Apply(FileOf(host), host.File, changed, isStart: false);
             }
         }
     }
@@ -352,16 +341,10 @@ internal sealed class AccessHistory(string directory, int seed)
 
         public ulong Id { get; set; } = id;
 
-        /// <summary>The auth file on the disk, and when it was written.</summary>
-        public (ModelFile File, long At) Stored { get; set; } = (file, 0);
-
-        /// <summary>The one that the member has read at its start.</summary>
-        public (ModelFile File, long At) Running { get; set; }
+        public ModelFile File { get; set; } = file;
 
         /// <summary>What the files hold; null for a missing one.</summary>
-        public Dictionary<string, (string? Text, long At)> Passwords { get; } = [];
-
-        public ((ModelFile, long) File, Dictionary<string, (string?, long)> Passwords) Image { get; private set; }
+        public Dictionary<string, string?> Passwords { get; } = [];
 
         /// <summary>What the running process has read from them.</summary>
         public Dictionary<string, string> Loaded { get; } = [];
@@ -369,17 +352,13 @@ internal sealed class AccessHistory(string directory, int seed)
         /// <summary>Null while the member is down.</summary>
         public AuthFileSync? Sync { get; set; }
 
-        public void TakeImage() => Image = (Stored, new(Passwords));
-
-        public Dictionary<string, Offer> LoadChanged(List<ulong> members)
+        public Dictionary<string, string> LoadChanged()
         {
-            var changed = Running.File.Users.Where(static user => user.Value.HasPassword)
+            var changed = File.Users.Where(static user => user.Value.HasPassword)
                 .Select(static user => user.Key)
-                .Where(user => Passwords[user].Text is { Length: > 0 } now && now != Loaded.GetValueOrDefault(user))
-                .ToDictionary(
-                    static user => user,
-                    user => new Offer(Id, Passwords[user].Text!, Math.Max(Running.At, Passwords[user].At), members));
-            changed.ToList().ForEach(one => Loaded[one.Key] = one.Value.Value);
+                .Where(user => Passwords[user] is { Length: > 0 } now && now != Loaded.GetValueOrDefault(user))
+                .ToDictionary(static user => user, user => Passwords[user]!);
+            changed.ToList().ForEach(one => Loaded[one.Key] = one.Value);
             return changed;
         }
     }

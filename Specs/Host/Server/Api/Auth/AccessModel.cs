@@ -25,9 +25,8 @@ internal sealed record ModelFile(
 }
 
 /// <summary>A member's file or password.</summary>
-/// <param name="At">When its host got it.</param>
 /// <param name="Members">All that the cluster has.</param>
-internal sealed record Offer(ulong Member, string Value, long At, IReadOnlyList<ulong> Members);
+internal sealed record Offer(ulong Member, string Value, IReadOnlyList<ulong> Members);
 
 /// <summary>Who may do what, by the rules of the manual. It keeps passwords and files in plain text.</summary>
 internal sealed record AccessModel
@@ -37,7 +36,7 @@ internal sealed record AccessModel
 
     public ImmutableDictionary<string, Grants> Roles { get; init; } = ImmutableDictionary<string, Grants>.Empty;
 
-    /// <summary>How often the file, or the password that changed most often, was superseded.</summary>
+    /// <summary>The number of versions of the file, or of the password that has the most.</summary>
     public int Changes => Passwords.Values.Append(File).Max(static history => history.Seen.Count);
 
     private History File { get; init; } = new();
@@ -53,26 +52,28 @@ internal sealed record AccessModel
             && (grant.Key == $"key {key}" || grant.Key == $"prefix {key[0]}")));
 
     /// <param name="passwords">At a start, all that are readable; otherwise those that have changed.</param>
-    public AccessModel Apply(Offer offer, ModelFile file, Dictionary<string, Offer> passwords, bool isStart)
+    public AccessModel Apply(Offer offer, ModelFile file, Dictionary<string, string> passwords, bool isStart)
     {
-        var isCurrent = isStart ? !IsStale(offer) : File.Seen[^1] == offer.Value;
+        var isCurrent = isStart ? !IsStale(offer) : File.Current == offer.Value;
         var next = this with { File = isCurrent ? File.Take(offer) : File.Note(offer) };
         if (isCurrent)
         {
             next = next with { DeclaredNames = DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys) };
             next = isStart ? next.WithGrants(file) : next;
-            next = passwords.Aggregate(next, static (model, one) => model.WithPassword(one.Key, one.Value));
-            if (offer.Members.All(one => (next.File.LastOf(one) ?? file.Json) == file.Json))
+            next = passwords.Aggregate(next, (model, one) => model.WithPassword(one.Key, Of(one.Value)));
+            if (next.File.IsUnanimous(offer))
             {
                 next = next with { Passwords = next.Passwords.RemoveRange(Passwords.Keys.Except(file.Users.Keys)) };
             }
         }
         else
         {
-            next = passwords.Aggregate(next, static (model, one) => model.WithChangedPassword(one.Key, one.Value));
+            next = passwords.Aggregate(next, (model, one) => model.WithChangedPassword(one.Key, Of(one.Value)));
         }
 
         return next with { DeclaredNames = next.DeclaredNames.Intersect(next.Users.Keys.Concat(next.Roles.Keys)) };
+
+        Offer Of(string password) => offer with { Value = password };
     }
 
     public AccessModel WithoutRole(string role) => this with
@@ -123,48 +124,28 @@ internal sealed record AccessModel
             return this;
         }
 
-        var isNews = !history.IsStale(password) && password.Value != history.Seen[^1];
-        return isNews && history.LastOf(password.Member) is not null
+        var isNews = !history.IsStale(password) && password.Value != history.Current;
+        return isNews && history.Last.ContainsKey(password.Member)
             ? WithPassword(user, password)
             : this with { Passwords = Passwords.SetItem(user, history.Note(password)) };
     }
 
     private sealed record History
     {
-        public ImmutableList<string> Seen { get; init; } = [];
+        public string? Current { get; init; }
 
-        /// <summary>Positions in <see cref="Seen"/>.</summary>
-        private ImmutableDictionary<ulong, int> Last { get; init; } = ImmutableDictionary<ulong, int>.Empty;
+        public ImmutableHashSet<string> Seen { get; init; } = [];
 
-        private long CurrentAt { get; init; }
+        public ImmutableDictionary<ulong, string> Last { get; init; } = ImmutableDictionary<ulong, string>.Empty;
 
-        public string? LastOf(ulong member) => Last.TryGetValue(member, out var last) ? Seen[last] : null;
+        public bool IsUnanimous(Offer offer) => offer.Members
+            .All(member => member == offer.Member || Last.GetValueOrDefault(member, offer.Value) == offer.Value);
 
-        public bool IsStale(Offer offer)
-        {
-            var hasHolder = offer.Members.Any(member => Last.GetValueOrDefault(member, -1) == Seen.Count - 1);
-            return offer.Value != Seen.LastOrDefault()
-                && (HasSeen(offer) ? hasHolder || offer.At <= CurrentAt : offer.At < CurrentAt);
-        }
+        public bool IsStale(Offer offer) => offer.Value != Current && Seen.Contains(offer.Value) && !IsUnanimous(offer);
 
-        public History Take(Offer offer) => offer.Value == Seen.LastOrDefault()
-            ? Note(offer)
-            : (this with { Seen = Seen.Add(offer.Value), CurrentAt = offer.At }).Note(offer);
+        public History Take(Offer offer) => Note(offer) with { Current = offer.Value };
 
-        /// <summary>Supersedes nothing. An unknown value counts as the one before the current.</summary>
         public History Note(Offer offer)
-        {
-            if (HasSeen(offer))
-            {
-                return this with { Last = Last.SetItem(offer.Member, Seen.LastIndexOf(offer.Value)) };
-            }
-
-            var current = Seen.Count - 1;
-            var moved = Last.ToImmutableDictionary(
-                static last => last.Key, last => last.Value == current ? current + 1 : last.Value);
-            return this with { Seen = Seen.Insert(current, offer.Value), Last = moved.SetItem(offer.Member, current) };
-        }
-
-        private bool HasSeen(Offer offer) => Seen.Skip(Last.GetValueOrDefault(offer.Member)).Contains(offer.Value);
+            => this with { Seen = Seen.Add(offer.Value), Last = Last.SetItem(offer.Member, offer.Value) };
     }
 }

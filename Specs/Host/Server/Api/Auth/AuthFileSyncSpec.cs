@@ -27,9 +27,7 @@ public sealed class AuthFileSyncSpec : IDisposable
 
     private readonly TempDir _dir = new();
     private readonly SimAuthCluster _cluster = new();
-    private readonly Dictionary<string, long> _writeTimes = [];
     private readonly ITestOutputHelper _output;
-    private long _clock;
 
     public AuthFileSyncSpec(ITestOutputHelper output)
     {
@@ -101,39 +99,20 @@ public sealed class AuthFileSyncSpec : IDisposable
     }
 
     [Fact]
-    public async Task Host_that_is_put_back_to_an_earlier_image_brings_back_no_user_or_password()
+    public async Task Earlier_file_and_password_apply_again_only_once_every_member_has_them()
     {
+        await StartAsync(1, Old);
         await StartAsync(3, Old);
-        var image = _clock;
+        await StartAsync(1, New);
         await StartAsync(3, New);
         _cluster.Apply(new AuthRequest.UserDelete("ci"));
 
-        await StartAsync(3, Old, writtenAt: image);
+        // As a host that is put back to an earlier image.
+        await StartAsync(3, Old);
+        Assert.Equal((false, true), (_cluster.Auth.Users.ContainsKey("ci"), HasPassword("root", "2")));
 
-        Assert.Equal((null, true), (_cluster.Auth.FindUser("ci"), HasPassword("root", "2")));
-    }
-
-    [Fact]
-    public async Task File_that_was_never_applied_does_not_undo_one_that_was_written_later()
-    {
-        await StartAsync(3, Pruning);
-        var pushed = _clock;
-        await StartAsync(1, "{'prune': true, 'users': {'root': {}, 'app': {}}}");
-
-        await StartAsync(3, "{'prune': true, 'users': {'root': {}, 'ci': {}}}", writtenAt: pushed);
-
-        Assert.Equal(["app", "root"], _cluster.Auth.Users.Keys);
-    }
-
-    [Fact]
-    public async Task File_from_a_host_with_a_fast_clock_can_be_superseded()
-    {
-        _cluster.Now = DateTimeOffset.FromUnixTimeMilliseconds(1000);
-        await StartAsync(1, Old, writtenAt: 1001);
-
-        await StartAsync(3, Pruning);
-
-        Assert.Null(_cluster.Auth.FindUser("ci"));
+        await StartAsync(1, Old);
+        Assert.Equal((true, true), (_cluster.Auth.Users.ContainsKey("ci"), HasPassword("root", "1")));
     }
 
     [Fact]
@@ -145,7 +124,7 @@ public sealed class AuthFileSyncSpec : IDisposable
 
         await StartAsync(4, Pruning);
 
-        Assert.Equal((null, true), (_cluster.Auth.FindUser("ci"), HasPassword("root", "1")));
+        Assert.Equal((false, true), (_cluster.Auth.Users.ContainsKey("ci"), HasPassword("root", "1")));
     }
 
     [Fact]
@@ -165,31 +144,22 @@ public sealed class AuthFileSyncSpec : IDisposable
         Assert.Null(_cluster.Auth.FindUser("ci"));
     }
 
-    [LinuxFact("the change time of an inode")]
-    public void Write_time_of_a_file_with_a_preserved_modification_time_is_its_arrival()
-    {
-        var earlier = WriteTime.Of(Write("earlier", ""));
-        var restored = Write("restored", "");
-        File.SetLastWriteTimeUtc(restored, DateTime.UnixEpoch);
-
-        Assert.InRange(WriteTime.Of(restored), Math.Max(earlier, 1), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Password_can_be_changed_after_the_only_member_with_the_current_file_has_left(bool restarts)
     {
         var member = await StartAsync(1, Old);
-        var before = _clock;
         await StartAsync(3, Pruning);
         _cluster.Members.Remove(3);
 
         Write("one", "rotated");
-        await (restarts ? StartAsync(1, Old, writtenAt: before) : member.RefreshAsync());
+        await (restarts ? StartAsync(1, Old) : member.RefreshAsync());
 
         Assert.True(HasPassword("root", "rotated"));
-        Assert.Null(_cluster.Auth.FindUser("ci"));
+
+        // After a restart, the remaining member's file is the only one that is declared.
+        Assert.Equal(restarts, _cluster.Auth.FindUser("ci") is not null);
     }
 
     [Fact]
@@ -298,7 +268,7 @@ public sealed class AuthFileSyncSpec : IDisposable
     [InlineData("\uFEFFpw\r\n", "utf-16")]
     public async Task Password_file_as_an_editor_saves_it_gives_the_password(string text, string encoding)
     {
-        await File.WriteAllBytesAsync(Write("app", ""), Encoding.GetEncoding(encoding).GetBytes(text));
+        await File.WriteAllBytesAsync(Path.Combine(_dir.Path, "app"), Encoding.GetEncoding(encoding).GetBytes(text));
         await StartAsync(1, WithApp);
         Assert.True(HasPassword("app", "pw"));
     }
@@ -374,9 +344,8 @@ public sealed class AuthFileSyncSpec : IDisposable
         };
         Assert.Equal(expected.ToByteArray(), _cluster.Auth.Declarations.ToArray());
 
-        Proto.DeclaredVersion VersionOf(byte[] fingerprint) => new()
+        static Proto.DeclaredVersion VersionOf(byte[] fingerprint) => new()
         {
-            WrittenAt = _clock,
             Fingerprint = ByteString.CopyFrom(fingerprint),
             Members = { new Proto.DeclaringMember { Id = 3 } },
         };
@@ -393,13 +362,8 @@ public sealed class AuthFileSyncSpec : IDisposable
         return running;
     }
 
-    /// <param name="writtenAt">When the host got the file, if that was not just now.</param>
-    private Task<AuthFileSync> StartAsync(int member, string json, long? writtenAt = null)
-    {
-        var path = Write("auth.json", json.Replace('\'', '"'));
-        _writeTimes[path] = writtenAt ?? _writeTimes[path];
-        return _cluster.StartAsync((ulong)member, path, name => _writeTimes[name]);
-    }
+    private Task<AuthFileSync> StartAsync(int member, string json)
+        => _cluster.StartAsync((ulong)member, Write("auth.json", json.Replace('\'', '"')));
 
     private bool HasPassword(string user, string password)
         => Bcrypt.IsOf(_cluster.Auth.Users[user].PasswordHash, Encoding.UTF8.GetBytes(password));
@@ -408,7 +372,6 @@ public sealed class AuthFileSyncSpec : IDisposable
     {
         var path = Path.Combine(_dir.Path, name);
         File.WriteAllText(path, text);
-        _writeTimes[path] = ++_clock;
         return path;
     }
 }

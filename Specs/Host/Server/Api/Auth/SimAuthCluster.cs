@@ -27,12 +27,9 @@ internal sealed class SimAuthCluster
 
     public RecordedLog Log { get; } = new();
 
-    public DateTimeOffset Now { get; set; } = DateTimeOffset.MaxValue;
-
-    public async Task<AuthFileSync> StartAsync(ulong member, string path, Func<string, long> writeTimeOf)
+    public async Task<AuthFileSync> StartAsync(ulong member, string path)
     {
-        var file = AuthFile.Read(path, writeTimeOf);
-        var sync = new AuthFileSync(file, new Node(this, new(member)), new Bcrypt(Bcrypt.CostMin), Log);
+        var sync = new AuthFileSync(AuthFile.Read(path), new Node(this, new(member)), new Bcrypt(Bcrypt.CostMin), Log);
         await sync.StartAsync();
         return sync;
     }
@@ -58,8 +55,6 @@ internal sealed class SimAuthCluster
         public IEnumerable<MemberId> Members => cluster.Members.Select(static id => new MemberId(id));
 
         public AuthState Auth => cluster.Auth;
-
-        public DateTimeOffset Now => cluster.Now;
 
         public bool SupportsRecord => cluster.SupportsRecord;
 
