@@ -65,7 +65,10 @@ internal sealed class IncarnationFile : IIncarnationStore
     {
         var (stored, id) = (Read(data), data.Metadata!.DirectoryId);
         var table = stored?.Own.DirectoryId == id ? stored : IncarnationTable.New(id);
-        Write(data, table with { Status = IncarnationStatus.Forked });
+        if (table.Status != IncarnationStatus.Forked)
+        {
+            Write(data, table with { Status = IncarnationStatus.Forked });
+        }
     }
 
     /// <returns>Null if the file is missing or corrupt.</returns>

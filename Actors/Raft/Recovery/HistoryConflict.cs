@@ -11,8 +11,11 @@ internal sealed record HistoryConflict(MemberId Peer, bool IsForked) : INodeMess
         + "but a peer knows the member with other data or leads another history. " + Rejoin
         + " If the other members are all learners, first start the one with the newest "
         + "data once with --force-new-cluster, and add this member there with `etcdctl member add`. "
-        + "To keep this data instead, stop the other members and start once with --force-new-cluster; if the last run had that flag "
-        + "already, salvage the directory with `etcdutl snapshot restore`";
+        + KeepOwnData;
+
+    /// <summary>The remedy for a marked directory whose data is the wanted one.</summary>
+    public const string KeepOwnData = "To keep this data instead, stop the other members, move their data away, and "
+        + "start once with --force-new-cluster; if the last run had that flag already, first start once without it";
 
     private const string Rejoin = "To rejoin the cluster, move the data directory away and start with --initial-cluster-state=existing "
         + "and all members in --initial-cluster, without --force-new-cluster.";

@@ -74,6 +74,7 @@ internal static class DirectoryInspector
             var intact = new DirectoryState(DirectoryCondition.Intact)
             {
                 HasEntries = checkpoint is not null || entries > 0,
+                CommitIndex = fault is null ? log.Outline.CommitIndex : 0,
                 LogLacksSelf = fault is null && members.HasJoined && !InitialLog.CanForce(log.Outline, new MemberId(metadata.MemberId)),
                 SoleVoter = fault is null ? SoleVoterLog.Of(log.Outline, new MemberId(metadata.MemberId)) : null,
             };

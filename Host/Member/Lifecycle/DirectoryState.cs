@@ -29,6 +29,9 @@ internal sealed record DirectoryState(DirectoryCondition Condition, string Fault
     /// <summary>The log is intact and not empty.</summary>
     public bool HasEntries { get; init; }
 
+    /// <summary>That of an intact log.</summary>
+    public long CommitIndex { get; init; }
+
     /// <summary>The member receives its log from the leader, and is no member at the end of what it has.</summary>
     public bool LogLacksSelf { get; init; }
 

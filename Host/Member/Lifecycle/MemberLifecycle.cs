@@ -195,7 +195,7 @@ internal sealed class MemberLifecycle(StartupSettings settings)
             Log(LogLevel.WarningLevel, $"ignoring a database that etcd left in this data directory; renamed it to {leftover}");
         }
 
-        return start;
+        return decision is StartDecision.Restart ? start with { CommitIndex = state.CommitIndex } : start;
     }
 
     private async Task<StartDecision> DecideAsync(DirectoryState state, CancellationToken cancellation)

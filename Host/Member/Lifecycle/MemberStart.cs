@@ -18,6 +18,9 @@ internal sealed record MemberStart(DataDirectory Directory, MemberId Self, Membe
 
     public MemberTable Known => Members.Known;
 
+    /// <summary>That of the log at start-up, for peers that ask before the node has read it.</summary>
+    public long CommitIndex { get; init; }
+
     /// <summary>The member receives the beginning of the log from the leader.</summary>
     public bool HasJoined => Members.HasJoined;
 

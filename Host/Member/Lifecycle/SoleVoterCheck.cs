@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Host.Member.Lifecycle;
 
@@ -50,6 +51,5 @@ internal static class SoleVoterCheck
         + $"{Refusals.MoveDataAway(settings)}, and start with --initial-cluster-state=existing and all members in "
         + "--initial-cluster, without --force-new-cluster. If the other members are all learners, first start the one "
         + "with the newest data once with --force-new-cluster, and add this member there with `etcdctl member add`. "
-        + "To keep this data and give up theirs, stop the other members, move their data away, and start once with "
-        + "--force-new-cluster");
+        + HistoryConflict.KeepOwnData);
 }

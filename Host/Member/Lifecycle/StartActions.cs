@@ -18,7 +18,7 @@ internal static class StartActions
         StartDecision.Bootstrap first => Initialize(data, settings, first.Self, new(HasJoined: false, first.Members, first.Members), null, recovers: false),
         StartDecision.Join join => Initialize(data, settings, join.Self, Joined(join.Members), join.Quarantine, recovers: false),
         StartDecision.Recover recover => Initialize(data, settings, recover.Self, Joined(recover.Members), recover.Quarantine, recovers: true),
-        StartDecision.Refuse refuse => throw Refuse(data, refuse),
+        StartDecision.Refuse refuse => throw Refuse(data, settings, refuse),
         StartDecision.Removed => throw new MemberRemovedException(),
         _ => throw new UnreachableException($"no action for {decision}"),
     };
@@ -38,7 +38,8 @@ internal static class StartActions
         }
     }
 
-    private static StartRefusedException Refuse(DataDirectory data, StartDecision.Refuse refuse)
+    private static StartRefusedException Refuse(
+        DataDirectory data, StartupSettings settings, StartDecision.Refuse refuse)
     {
         var reason = refuse.Reason;
         try
@@ -46,6 +47,12 @@ internal static class StartActions
             if (refuse.IsOutdated)
             {
                 IncarnationFile.MarkForked(data);
+            }
+
+            // Only a start without the flag lets the operator force the member again, and none can succeed any more.
+            if (refuse.IsOutdated && !settings.ForceNewCluster && !settings.WasForced)
+            {
+                RecordForcedStart(data, memberIds: 0);
             }
         }
         catch (IOException failure)

@@ -85,7 +85,8 @@ internal sealed class StartDecider
         _ when IsAnotherMembersDirectory() => Refusals.OtherMember(_settings, _state),
         _ when FindReplacement() is { } listing => Enter(listing, $"member {_state.Self} was removed, and its peer URLs now belong to member {listing.Member.Id}"),
         _ when KnowsItIsRemoved => new StartDecision.Removed(),
-        _ when _state.IsForked && !IsNewlyForced => new StartDecision.Refuse(HistoryConflict.ForkedReason),
+        _ when _state.IsForked && !IsNewlyForced =>
+            new StartDecision.Refuse(HistoryConflict.ForkedReason) { IsOutdated = true },
         _ when HasNeverServed(_state) && OtherClusters.BeforeFirstLaunch(_settings, _state) is { } refusal => refusal,
         _ when SoleVoterCheck.Refusal(_settings, _state, _witnesses) is { } refusal => refusal,
         DirectoryCondition.Intact => Restart(),

@@ -98,8 +98,9 @@ internal static class MemberTransport
             {
                 var bytes = new byte[Incarnation.Size];
                 seen.Write(bytes);
+                var committed = Math.Max(member.Start.CommitIndex, member.Node?.Status.CommitIndex ?? 0);
                 return $"\"{PeerMemberList.SoleVoterField}\":\"{Convert.ToHexStringLower(bytes)}\","
-                    + $"\"{PeerMemberList.CommitIndexField}\":\"{member.Node?.Status.CommitIndex ?? 0}\",";
+                    + $"\"{PeerMemberList.CommitIndexField}\":\"{committed}\",";
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException

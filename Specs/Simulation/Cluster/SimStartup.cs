@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
 
@@ -113,7 +114,8 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         world.Trace($"{member.Number + 1} refuses to start: {refuse.Reason}");
         world.Count(SimFault.StartRefused);
 
-        if (refuse.IsOutdated && world.Operator.OverlooksRefusal(member))
+        if (refuse is { IsOutdated: true, Reason: not HistoryConflict.ForkedReason }
+            && world.Operator.OverlooksRefusal(member))
         {
             return;
         }

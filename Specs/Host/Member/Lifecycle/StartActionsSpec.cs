@@ -58,6 +58,24 @@ public sealed class StartActionsSpec
     }
 
     [Fact]
+    public void Outdated_directory_whose_last_run_was_forced_can_be_forced_after_a_start_without_the_flag()
+    {
+        StartupSettings forced = New with { ForceNewCluster = true };
+        RunOnce(New);
+        using (MemberStart start = Start(_files, forced))
+        {
+            StartActions.Confirm(start.Directory, forced);
+            IncarnationFile.MarkForked(start.Directory);
+        }
+
+        Assert.Throws<StartRefusedException>(() => Start(_files.Copy(), forced));
+        Assert.Throws<StartRefusedException>(() => Start(_files, New));
+
+        using MemberStart again = Start(_files.Copy(), forced);
+        Assert.Equal(A.Id, again.Self);
+    }
+
+    [Fact]
     public void Wiped_member_after_a_crash_at_any_step_does_not_vote() =>
         AfterEveryCrash(Embedded, Quorum(A), static (_, start) => Assert.Equal(3, start.LostLogGroup?.Voters.Length));
 

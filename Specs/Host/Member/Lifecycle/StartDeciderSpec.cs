@@ -235,7 +235,7 @@ public sealed class StartDeciderSpec
         ["forced, both peer URLs lead to itself"] = (Forced, Intact, [.. Quorum(A).Select(static peer => Leaderless(peer) with { Forced = A.Id })], "^restart$"),
         ["forced, empty"] = (Forced, Empty, [], "^refuse.*needs a member's data"),
         ["forked, forced"] = (Forced, Alone with { IsForked = true, MemberIdsWhenForced = 0 }, [], "^restart$"),
-        ["forked, flag left on"] = (Forced, Alone with { IsForked = true }, [], "^refuse.*single-member cluster.*salvage"),
+        ["forked, flag left on"] = (Forced, Alone with { IsForked = true }, [], "^refuse.*single-member cluster.*without it"),
         ["forced again, cluster has grown"] = (Forced, Intact with { MemberIdsWhenForced = 1 }, [], "^refuse.*left on"),
         ["forced again, the first attempt failed early"] = (Forced, Intact with { MemberIdsWhenForced = 3 }, [], "^restart$"),
         ["forced again, the removed members are back, WAL elsewhere"] =
