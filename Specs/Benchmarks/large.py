@@ -9,6 +9,7 @@ progress for too long. The later steps still run. Needs root. $TMPDIR needs 3.5 
 import argparse
 import contextlib
 import json
+import mmap
 import os
 import shutil
 import signal
@@ -27,8 +28,11 @@ from tenants import MAPS, installed_kubernetes
 
 SOURCE, LEARNER, COPY = range(3)
 PUTS_PER_SECOND = 100
+BUSY_BYTES_PER_SECOND = 15e6
+FSYNCS_PER_SECOND = 20
 OBJECTS = 200
-COLUMNS = ("Step", "Duration, s", "Longest silence, s", "Anonymous memory, MB", "p99 of puts, ms", "Failed puts")
+COLUMNS = ("Step", "Duration, s", "Longest silence, s", "Anonymous memory, MB", "p99 of puts, ms",
+           "p99 of a bare fsync, ms", "Failed puts")
 STORED_BYTES = "etcd_mvcc_db_total_size_in_bytes"
 
 # Segments are rewritten after a compaction has returned. They are done once the size stays the same for this long.
@@ -43,6 +47,18 @@ def require(holds, problem):
 def print_row(*cells):
     print("|", " | ".join(f"{cell:>{max(10, len(title))}}" for cell, title in zip(cells, COLUMNS)),
           f"| {cells[-1]} |", flush=True)
+
+
+@contextlib.contextmanager
+def bare_fsyncs(path):
+    """Overwrites one page of a file again and again. No put can be faster than this on the same disk."""
+    with open(path, "wb", buffering=0) as file:
+        def overwrite(_):
+            os.pwrite(file.fileno(), bytes(mmap.PAGESIZE), 0)
+            os.fdatasync(file.fileno())
+
+        with OpenLoop(FSYNCS_PER_SECOND, overwrite) as fsyncs:
+            yield fsyncs
 
 
 class Life:
@@ -79,16 +95,23 @@ class Life:
             size = os.path.getsize(self.cluster.path("saved.db"))
             require(size > self.keys * self.options.value_bytes, f"the snapshot has only {size} bytes")
 
-    def join(self):
+    def join(self, name="join", lag=PUTS_PER_SECOND):
         learner = {"peerURLs": [self.cluster.peer_urls[LEARNER]], "isLearner": True}
         added = self.cluster.retry(lambda: self.call("cluster/member/add", learner))
         try:
-            with self.step("join"):
+            with self.step(name):
                 self.cluster.start(LEARNER, size=2, state="existing", launcher=self.cgroups[LEARNER].launcher)
-                self.catch_up(LEARNER, self.lines("m1", "segments"))
+                self.catch_up(LEARNER, self.lines("m1", "segments"), lag)
                 self.require_keys(LEARNER)
         finally:
             self.call("cluster/member/remove", {"ID": added["member"]["ID"]})
+
+    def busy_join(self):
+        """The writes during the first transfer exceed what the leader keeps of its log."""
+        rate = int(BUSY_BYTES_PER_SECOND / self.options.value_bytes)
+        shape = f"--val-size {self.options.value_bytes} --random-values --key-space-size 1"
+        self.tool(self.cluster.command("bench", f"put {shape} --clients 16 --rate {rate} --total {1 << 30}", [SOURCE]))
+        self.join("busy_join", lag=rate)
 
     def backup(self):
         url, revision = f"file://{self.cluster.path('backup')}", self.revision()
@@ -156,8 +179,8 @@ class Life:
             least, until = left, time.monotonic() + REWRITE_SECONDS
             self.wait(lambda: time.monotonic() > until, garbage)
 
-    def catch_up(self, member, progress):
-        self.wait(lambda: self.revision() - self.revision(member) < PUTS_PER_SECOND, progress)
+    def catch_up(self, member, progress, lag=PUTS_PER_SECOND):
+        self.wait(lambda: self.revision() - self.revision(member) < lag, progress)
 
     def require_keys(self, member):
         """Compares the number of the loaded keys, and a sample of them with their values and revisions."""
@@ -225,14 +248,17 @@ class Life:
         value, before, outcome = encode("v" * 1000), allocation_failures(), "passed"
         puts = OpenLoop(PUTS_PER_SECOND, lambda n: self.call("kv/put", {"key": encode(f"p{n % 1000}"), "value": value}))
         try:
-            with puts if has_puts else contextlib.nullcontext():
+            with contextlib.ExitStack() as loops:
+                if has_puts:
+                    loops.enter_context(puts)
+                    fsyncs = loops.enter_context(bare_fsyncs(self.cluster.path("fsyncs")))
                 yield
             require(not puts.failures(), "puts have failed")
             require(allocation_failures() == before, "an allocation has failed")
             require(self.silence <= self.options.silence, "it has reported no progress for too long")
         except Exception as error:
             outcome = self.fail(name, error)
-        latency = (f"{puts.p99_ms():.0f}", puts.failures()) if puts.requests else ("-", "-")
+        latency = (f"{puts.p99_ms():.0f}", f"{fsyncs.p99_ms():.0f}", puts.failures()) if puts.requests else "---"
         print_row(name, f"{self.seconds:.1f}", f"{self.silence:.1f}", f"{self.peak_bytes / 1e6:.0f}", *latency, outcome)
 
     def fail(self, name, error):
@@ -264,7 +290,7 @@ class Life:
 
 
 def main():
-    steps = ["restart", "snapshot", "join", "backup", "standby", "compaction", "kubernetes"]
+    steps = ["restart", "snapshot", "join", "backup", "standby", "compaction", "kubernetes", "busy_join"]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--ours", required=True, type=os.path.abspath, help="the published actor-etcd")
     parser.add_argument("--gb", type=float, default=2, help="the size of the store, half of which is old revisions")
