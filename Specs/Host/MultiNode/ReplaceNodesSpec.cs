@@ -31,6 +31,8 @@ public sealed class ReplaceNodesSpec(ITestOutputHelper output)
             await Poll.UntilAsync(key, WaitTimeout, async () => await leader.Etcd.PutAsync(key, new byte[ValueBytes]) > 0);
         }
 
+        var lastPut = NodeOf(leader).View.Revision;
+
         // An older checkpoint may be small enough to arrive before the interruption. The first new one may have begun during the puts.
         await NextCheckpointAsync(leader);
         await NextCheckpointAsync(leader);
@@ -43,8 +45,8 @@ public sealed class ReplaceNodesSpec(ITestOutputHelper output)
         Cluster.Partition(behind);
         await ProgressAsync(Others(behind), 50);
 
-        // It may have learned that what it had already is committed.
-        Assert.InRange(NodeOf(behind).View.Revision, before, before + CatchUpEntries);
+        // What the leader sent early in the partition has arrived late, and may be the offer of a small checkpoint.
+        Assert.InRange(NodeOf(behind).View.Revision, before, lastPut - 1);
         Cluster.Heal();
         await AllProgressAsync();
         await VerifyAsync();
