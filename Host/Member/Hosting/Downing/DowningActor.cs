@@ -166,12 +166,16 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         _isStopping = true;
         _log.Warning("this instance downs itself, because it reaches neither all other instances nor the store");
         foreach (var member in state.Members.Except(state.Unreachable).Where(member => IsActive(member)
-            && member.UniqueAddress != _cluster.SelfUniqueAddress && IgnoresRollCalls(member)))
+            && member.UniqueAddress != _cluster.SelfUniqueAddress && ReliesOnThisInstance(member)))
         {
             _cluster.Down(member.Address);
         }
 
         _cluster.Down(_cluster.SelfAddress);
+
+        // Without the store, the records may merely lack a member that has joined since.
+        bool ReliesOnThisInstance(AkkaMember member) => IgnoresRollCalls(member)
+            && (_records.IsRegistered(NameOf(member)) || state.Leader == _cluster.SelfAddress);
     }
 
     private void OnFinished(Request request, Exception? failure)

@@ -24,8 +24,11 @@ internal static class DowningDecision
         List<MemberId> outside = [.. voters.Except(instances.Select(static one => one.Member))
             .Where(id => voting.Count == 0 || voting.Exists(voter => voter.Report!.Peers.Contains(id)))];
 
+        // The roll call has then passed through voters that no downing can affect.
+        var isServedFromOutside = voting.Count == 0 && outside.Count > 0;
         var kept = ConnectedSubsetsOf(voting)
-            .Where(group => (group.Count == voting.Count && !lost.Exists(IsVoter)) || HasQuorum(group))
+            .Where(group =>
+                (group.Count == voting.Count && !lost.Exists(IsVoter)) || isServedFromOutside || HasQuorum(group))
             .Select(group => (Voters: group.Count, All: Extend(group, others)))
             .OrderByDescending(static choice => choice.Voters)
             .ThenByDescending(static choice => choice.All.Count)

@@ -69,6 +69,10 @@ public sealed class DowningDecisionSpec
     }
 
     [Fact]
+    public void Crashed_voter_of_a_pair_is_downed_if_its_peer_is_outside_the_akka_cluster()
+        => Assert.Equal(["b"], VictimsOf([1, 2], Instance("client", 0, ["b"]), Silent("b", 2)));
+
+    [Fact]
     public void Report_survives_its_text_and_lines_of_a_later_release()
     {
         var report = new InstanceReport(["[::1]:1#-7"]) { Peers = [new(ulong.MaxValue)], CanContinueAlone = true };
