@@ -21,6 +21,8 @@ internal enum DeclarationStep
 internal sealed class DeclarationPlanner(
     AuthFile file, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt)
 {
+    private const int DroppedUsersKept = 256;
+
     // A conflict with another member repeats the plan, which must then be quick.
     private readonly Dictionary<(Bytes Hash, string Password), bool> _comparisons = [];
     private readonly Dictionary<string, Bytes> _hashes = [];
@@ -137,12 +139,13 @@ internal sealed class DeclarationPlanner(
     {
         record = record.Trimmed(members);
 
-        // A dropped user's passwords are needed for as long as a member's file may still declare that user.
+        // An earlier file may still declare a dropped user, whose old password must not pass for a new one.
         var isSettled = record.File.IsCurrentAt(self) && !record.File.HasLaggingMember;
-        var dropped = isSettled ? record.Passwords.Keys.Except(file.Users.Select(static user => user.Name)) : [];
+        string[] dropped = [.. record.Passwords.Keys.Except(file.Users.Select(static user => user.Name))];
+        var forgotten = isSettled && dropped.Length > DroppedUsersKept ? dropped : [];
         return new(
             record.File,
-            record.Passwords.RemoveRange(dropped),
+            record.Passwords.RemoveRange(forgotten),
             record.Users.Intersect(auth.Users.Keys),
             record.Roles.Intersect(auth.Roles.Keys));
     }
