@@ -49,7 +49,6 @@ internal sealed class S3Clients(BackupUrl url, Func<string, string?> environment
     {
         // RetryingTarget does the retrying. The SDK needs one retry of its own to correct a skewed clock.
         config.MaxErrorRetry = 1;
-        config.HttpClientFactory = new DialingHttpClients();
         if (endpoint is not null)
         {
             config.ServiceURL = endpoint;
