@@ -21,8 +21,6 @@ internal enum DeclarationStep
 internal sealed class DeclarationPlanner(
     AuthFile file, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt)
 {
-    private const int DroppedUsersKept = 256;
-
     // A conflict with another member repeats the plan, which must then be quick.
     private readonly Dictionary<(Bytes Hash, string Password), bool> _comparisons = [];
     private readonly Dictionary<string, Bytes> _hashes = [];
@@ -139,13 +137,12 @@ internal sealed class DeclarationPlanner(
     {
         record = record.Trimmed(members);
 
-        // An earlier file may still declare a dropped user, whose old password must not pass for a new one.
+        // A dropped user's passwords are needed for as long as a member's file may still declare that user.
         var isSettled = record.File.IsCurrentAt(self) && !record.File.HasLaggingMember;
-        string[] dropped = [.. record.Passwords.Keys.Except(file.Users.Select(static user => user.Name))];
-        var forgotten = isSettled && dropped.Length > DroppedUsersKept ? dropped : [];
+        var dropped = isSettled ? record.Passwords.Keys.Except(file.Users.Select(static user => user.Name)) : [];
         return new(
             record.File,
-            record.Passwords.RemoveRange(forgotten),
+            record.Passwords.RemoveRange(dropped),
             record.Users.Intersect(auth.Users.Keys),
             record.Roles.Intersect(auth.Roles.Keys));
     }

@@ -61,6 +61,10 @@ internal sealed record AccessModel
             next = next with { DeclaredNames = DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys) };
             next = isStart ? next.WithGrants(file) : next;
             next = passwords.Aggregate(next, (model, one) => model.WithPassword(one.Key, Of(one.Value)));
+            if (next.File.IsUnanimous(offer))
+            {
+                next = next with { Passwords = next.Passwords.RemoveRange(Passwords.Keys.Except(file.Users.Keys)) };
+            }
         }
         else
         {

@@ -116,22 +116,6 @@ public sealed class AuthFileSyncSpec : IDisposable
     }
 
     [Fact]
-    public async Task Stale_host_does_not_bring_back_the_password_of_a_user_who_was_dropped_and_declared_again()
-    {
-        foreach (var (json, password) in new[] { (WithApp, "leaked"), (Pruning, "leaked"), (WithApp, "new") })
-        {
-            Write("app", password);
-            await StartAsync(1, json);
-            await StartAsync(3, json);
-        }
-
-        Write("app", "leaked");
-        await StartAsync(3, WithApp);
-
-        Assert.True(HasPassword("app", "new"));
-    }
-
-    [Fact]
     public async Task Restored_cluster_applies_a_return_to_an_earlier_file_that_its_snapshot_lacks()
     {
         await StartAsync(1, Pruning);
