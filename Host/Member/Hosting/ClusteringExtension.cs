@@ -54,8 +54,9 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         var cluster = Cluster.Get(system);
         if (cluster.DowningProvider is QuorumDowningProvider provider)
         {
-            system.SystemActorOf(Props.Create(() => new DowningActor(downed, provider))
-                .WithDispatcher(cluster.Settings.UseDispatcher).WithDeploy(Deploy.Local));
+            var props = Props.Create(() => new DowningActor(downed, provider));
+            system.SystemActorOf(
+                props.WithDispatcher(cluster.Settings.UseDispatcher).WithDeploy(Deploy.Local), DowningActor.Name);
         }
 
         return downed;

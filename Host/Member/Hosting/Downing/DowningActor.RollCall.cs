@@ -121,8 +121,11 @@ internal sealed partial class DowningActor
         _owesReport = false;
         var suspects = _cluster.State.Members.Where(member => !_cluster.FailureDetector.IsAvailable(member.Address));
         var report = new InstanceReport([.. suspects.Select(NameOf)]);
+        var isRegistered = _records.MemberOf(DownedInstances.NameOf(_cluster.SelfUniqueAddress)) is not null;
         Start(Request.Report, async _ =>
         {
+            // A voter that reports without its registration would count as a client.
+            await (isRegistered ? Task.CompletedTask : downed.RegisterAsReaderAsync()).ConfigureAwait(false);
             var node = await _etcd.NodeIfEmbeddedAsync().ConfigureAwait(false);
             await downed.ReportAsync(node is null ? report : report with
             {

@@ -16,16 +16,21 @@ namespace ActorEtcd.Host.Member.Hosting.Downing;
 /// Probed      the store has confirmed that this instance is not downed
 /// Called      this instance, as a leader of Akka's, has begun a roll call
 /// Finished    a request has ended
+/// Identity    another instance has this actor, or is of an earlier release
 /// </code>
 /// </summary>
 /// <remarks>
 /// Another instance is downed only once the store has a record of it. It then stops before its work is taken over:
 /// either it reads the record, or it cannot read the store and downs itself. While the cluster has an instance that
-/// takes no part in roll calls, Akka's resolver decides, as that instance expects.
+/// takes no part in roll calls, Akka's resolver decides, as that instance expects. An instance without the store downs
+/// only itself and such instances.
 /// </remarks>
 internal sealed partial class DowningActor(DownedInstances downed, QuorumDowningProvider provider)
     : UntypedActor, IWithTimers
 {
+    /// <summary>Other instances look for this name, so it must stay the same in every release.</summary>
+    public const string Name = "etcd-downing";
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
@@ -36,6 +41,9 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
     private readonly TimeSpan _stableAfter = Context.System.Settings.Config.GetTimeSpan(DowningReport.StableAfter);
     private readonly DowningRecords _records = new(downed);
     private readonly HashSet<Request> _running = [];
+
+    /// <summary>The responses of the instances that the records do not show to take part in roll calls.</summary>
+    private readonly Dictionary<string, bool> _hasThisActor = [];
     private IActorRef? _akkaResolver;
     private bool _hasRunAkkaResolver;
     private bool _isStopping;
@@ -87,6 +95,10 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
             case Finished finished:
                 OnFinished(finished.Request, finished.Failure);
                 break;
+            case ActorIdentity { MessageId: string instance } identity:
+                // Akka also responds without a subject if it cannot deliver the question.
+                _hasThisActor[instance] = identity.Subject is not null || _hasThisActor.GetValueOrDefault(instance);
+                break;
         }
     }
 
@@ -101,9 +113,11 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         var hasUnreachable = state.Unreachable.Any(IsActive);
         _unreachableSince = hasUnreachable ? _unreachableSince ?? Now : null;
         ReportIfCalled();
-        ChooseResolver(state, hasUnreachable);
+        var isStoreSilent = Now > _unreachableSince + _stableAfter / 2 && Now > _confirmedAt + _stableAfter / 2;
+        ChooseResolver(state, hasUnreachable, isStoreSilent);
         if (_unreachableSince is not { } since || _isStopping)
         {
+            _hasThisActor.Clear();
             ResetStability([]);
             return;
         }
@@ -120,16 +134,22 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         {
             StopWithoutStore(state);
         }
-        else if (_akkaResolver is null)
+        else if (state.Members.Any(IgnoresRollCalls))
+        {
+            AskForReleases(state);
+        }
+        else
         {
             Resolve(state);
         }
     }
 
     // A member counts until it is removed, by when the resolver has begun to record its downing.
-    private void ChooseResolver(ClusterEvent.CurrentClusterState state, bool hasUnreachable)
+    // Without the store, the resolver would fail to get its lease, and then down all the instances that it reaches.
+    private void ChooseResolver(ClusterEvent.CurrentClusterState state, bool hasUnreachable, bool isStoreSilent)
     {
-        var needsAkkaResolver = (hasUnreachable || _akkaResolver is not null) && state.Members.Any(IgnoresRollCalls);
+        var needsAkkaResolver = (hasUnreachable || _akkaResolver is not null) && !isStoreSilent
+            && state.Members.Any(IgnoresRollCalls);
         if (needsAkkaResolver)
         {
             _hasRunAkkaResolver = true;
@@ -147,7 +167,8 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         }
     }
 
-    private bool IgnoresRollCalls(AkkaMember member) => _records.MemberOf(NameOf(member)) is null;
+    private bool IgnoresRollCalls(AkkaMember member)
+        => _records.MemberOf(NameOf(member)) is null && !_hasThisActor.GetValueOrDefault(NameOf(member));
 
     // ClusterMembershipActor downs this instance itself.
     private void DownRecorded()
@@ -159,23 +180,32 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         }
     }
 
-    // An instance of an earlier release relies on its side's leader to down it. If that is this instance, the next
-    // leader would only begin to wait for stable-after.
+    // A record may be missing only because this instance or that one cannot use the store. A role would tell too, but
+    // the roles are the application's: setting them would hide those of a configuration that it appends later.
+    private void AskForReleases(ClusterEvent.CurrentClusterState state)
+    {
+        foreach (var member in state.Members.Where(IgnoresRollCalls))
+        {
+            Context.ActorSelection(new RootActorPath(member.Address) / "system" / Name)
+                .Tell(new Identify(NameOf(member)));
+        }
+    }
+
+    // An instance of an earlier release relies on its side's leader to down it. But when this instance goes down, the
+    // next leader, or one of that release, would only begin to wait for stable-after.
     private void StopWithoutStore(ClusterEvent.CurrentClusterState state)
     {
         _isStopping = true;
         _log.Warning("this instance downs itself, because it reaches neither all other instances nor the store");
-        foreach (var member in state.Members.Except(state.Unreachable).Where(member => IsActive(member)
-            && member.UniqueAddress != _cluster.SelfUniqueAddress && ReliesOnThisInstance(member)))
+        var earlier = state.Members.Except(state.Unreachable)
+            .Where(member => IsActive(member) && IgnoresRollCalls(member) && _hasThisActor.ContainsKey(NameOf(member)))
+            .Select(static member => member.Address).ToList();
+        if (state.Leader == _cluster.SelfAddress || earlier.Contains(state.Leader))
         {
-            _cluster.Down(member.Address);
+            earlier.ForEach(_cluster.Down);
         }
 
         _cluster.Down(_cluster.SelfAddress);
-
-        // Without the store, the records may merely lack a member that has joined since.
-        bool ReliesOnThisInstance(AkkaMember member) => IgnoresRollCalls(member)
-            && (_records.IsRegistered(NameOf(member)) || state.Leader == _cluster.SelfAddress);
     }
 
     private void OnFinished(Request request, Exception? failure)

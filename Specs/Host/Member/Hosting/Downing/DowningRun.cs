@@ -19,11 +19,11 @@ namespace ActorEtcd.Specs.Host.Member.Hosting.Downing;
 /// </summary>
 internal sealed class DowningRun : IAsyncDisposable
 {
-    private const string Times = "akka.cluster.split-brain-resolver.stable-after = 10s";
-
     /// <summary>With this, an instance registers and decides as in release 0.6.0.</summary>
-    private const string AkkaResolver
+    public const string AkkaResolver
         = "akka.cluster.downing-provider-class = \"Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster\"";
+
+    private const string Times = "akka.cluster.split-brain-resolver.stable-after = 10s";
 
     private static readonly string[] Entities = ["1", "2", "3", "4", "5", "6"];
 

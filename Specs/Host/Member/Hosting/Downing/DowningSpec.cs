@@ -29,6 +29,23 @@ public sealed class DowningSpec(ITestOutputHelper output)
         await run.UntilStoreServesAsync();
     }
 
+    /// <summary>As if L had started while the store was full.</summary>
+    [LongFact]
+    public async Task Broken_link_beside_a_voter_that_has_not_registered_downs_one_end()
+    {
+        await using var run = new DowningRun();
+        await run.StartAsync("LAB");
+        var (etcd, key) = (run['L'].Etcd, run['L'].Etcd.Downed!.OwnReaderKey);
+        await Poll.UntilAsync("the registration", EtcdCluster.OperationTimeout, () => etcd.GetAsync(key));
+        await etcd.DeleteAsync(key);
+
+        run.Cut("AB");
+
+        await run.UntilSettledAsync("LA");
+        await run.UntilStoreServesAsync();
+        Assert.NotNull(await etcd.GetAsync(key));
+    }
+
     /// <summary>
     /// The oldest instance has the singleton, and is a victim wherever the decision allows that. In the second case,
     /// the store moves its leadership to B, so that both ends reach it again.
