@@ -38,6 +38,7 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
         services.AddSingleton<IOptionsFactory<EtcdConfigurationSource>>(
             static root => root.GetRequiredService<ConfigurationMonitor>());
         HostDecorator.AddTo(services);
+        MakeOptionsRenewable(services);
 
         // All instances have the same problem, and can serve with their last values.
         services.Configure<EtcdHealthCheckOptions>(
@@ -87,6 +88,19 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default).Unwrap().ConfigureAwait(false);
+    }
+
+    // An implementation of the application's own stays.
+    private static void MakeOptionsRenewable(IServiceCollection services)
+    {
+        var options = services.AddOptions()
+            .Last(static service => service.ServiceType == typeof(IOptions<>) && !service.IsKeyedService);
+        if (options is { Lifetime: ServiceLifetime.Singleton, ImplementationType: { IsPublic: false } type }
+            && type.Assembly == typeof(IOptions<>).Assembly)
+        {
+            services[services.IndexOf(options)]
+                = ServiceDescriptor.Singleton(typeof(IOptions<>), typeof(RenewableOptions<>));
+        }
     }
 
     // The host creates all hosted services before it starts one, and an IOptions that a constructor reads would keep

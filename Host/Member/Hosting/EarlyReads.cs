@@ -6,14 +6,33 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// <summary>The settings and sections that an application has asked for before their source had loaded.</summary>
 internal sealed class EarlyReads
 {
-    private readonly ConcurrentDictionary<string, bool> _keys = new(StringComparer.OrdinalIgnoreCase);
-    private readonly ConcurrentDictionary<string, bool> _sections = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<(string Path, bool IsSection, Action? Renew), bool> _reads = [];
 
-    public void AddKey(string key) => _keys[key] = true;
+    /// <summary>Renews the options that this thread is creating, if any.</summary>
+    [field: ThreadStatic]
+    public static Action? Reader { get; set; }
+
+    public void AddKey(string key) => _reads[(key, false, Reader)] = true;
 
     /// <param name="path">Null for the root.</param>
-    public void AddSection(string? path) => _sections[path is null ? "" : path + ConfigurationPath.KeyDelimiter] = true;
+    public void AddSection(string? path)
+        => _reads[(path is null ? "" : path + ConfigurationPath.KeyDelimiter, true, Reader)] = true;
 
-    public bool Includes(string key) => _keys.ContainsKey(key)
-        || _sections.Keys.Any(section => key.StartsWith(section, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Renews the options that were created without any of these settings.</summary>
+    /// <returns>Those of the settings that were read.</returns>
+    public string[] Settle(ICollection<string> loaded)
+    {
+        SortedSet<string> missed = new(StringComparer.Ordinal);
+        foreach (var (path, isSection, renew) in _reads.Keys)
+        {
+            foreach (var key in loaded.Where(key => key.StartsWith(path, StringComparison.OrdinalIgnoreCase)
+                && (isSection || key.Length == path.Length)))
+            {
+                missed.Add(key);
+                renew?.Invoke();
+            }
+        }
+
+        return [.. missed];
+    }
 }

@@ -210,7 +210,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
             : $"no response within {nameof(source.LoadTimeout)}, {source.LoadTimeout}{(etcd.Health is { IsHealthy: false } health ? $" ({health.Reason})" : null)}";
         if (failure is null)
         {
-            WarnOfMissed([.. Data.Keys.Where(key => earlyReads?.Includes(key) == true).Order(StringComparer.Ordinal)]);
+            WarnOfMissed(earlyReads?.Settle(Data.Keys) ?? []);
             return;
         }
 
@@ -232,8 +232,8 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         {
             _log.LogWarning(
                 "{Subject} loads when the host starts, but {Count} of its settings were read before that, such as "
-                + "\"{Key}\". An IOptions keeps what it got then; read them after StartAsync, or give the source its "
-                + "own Endpoints",
+                + "\"{Key}\". IOptions has them from now on, but the code that read them did not get them; run it "
+                + "after StartAsync, or give the source its own Endpoints",
                 Subject,
                 keys.Length,
                 JsonEncodedText.Encode(keys[0]).Value);

@@ -9,6 +9,7 @@ using Akka.Coordination;
 using Akka.Hosting;
 using Akka.Persistence;
 using Medallion.Threading;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -105,8 +106,9 @@ public sealed class StoreWaysSpec : IDisposable
 
     [Theory]
     [InlineData("Shop", true)]
+    [InlineData("SHOP", true)]
     [InlineData("Sho", false)]
-    public async Task Options_that_are_read_before_the_start_are_reported_if_the_store_has_them(string read, bool warns)
+    public async Task Options_read_before_the_start_are_renewed_if_the_store_has_them(string read, bool isMissed)
     {
         await using var server = await StartServerAsync();
         await server.GetRequiredService<IEtcd>().PutAsync("config/Shop/Price", "35");
@@ -115,12 +117,38 @@ public sealed class StoreWaysSpec : IDisposable
         builder.Configuration["ConnectionStrings:etcd"] = _url;
         builder.AddEtcdClient("etcd").AddEtcdConfiguration("config/");
         builder.Services.AddSingleton<ILoggerFactory>(log).Configure<Shop>(builder.Configuration.GetSection(read));
+        builder.Services.AddOptions<Offer>()
+            .Configure<IOptions<Shop>>(static (offer, shop) => offer.Price = shop.Value.Price / 5);
         using var host = builder.Build();
+        var shop = host.Services.GetRequiredService<IOptions<Shop>>();
+        var offer = host.Services.GetRequiredService<IOptions<Offer>>();
+        var early = shop.Value;
+        Assert.Equal((0, 0), (early.Price, offer.Value.Price));
 
-        _ = host.Services.GetRequiredService<IOptions<Shop>>().Value;
         await host.StartAsync();
 
-        Assert.Equal(warns, log.Has(LogLevel.Warning, "were read before that, such as \"Shop:Price\""));
+        Assert.Equal(isMissed ? (35, 7) : (0, 0), (shop.Value.Price, offer.Value.Price));
+        Assert.Equal(isMissed, early != shop.Value);
+        Assert.Same(shop.Value, shop.Value);
+        Assert.Equal(isMissed, log.Has(LogLevel.Warning, "were read before that, such as \"Shop:Price\""));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Options_of_the_store_itself_are_not_renewed()
+    {
+        await using var server = await StartServerAsync();
+        await server.GetRequiredService<IEtcd>().PutAsync("config/Etcd/Endpoints", "http://127.0.0.1:1");
+        var builder = TestHosts.NewBuilder();
+        builder.Configuration.AddInMemoryCollection([new("Etcd:Endpoints", _url)]);
+        builder.Services.Configure<EtcdOptions>(builder.Configuration.GetSection("Etcd")).AddEtcd();
+        builder.AddEtcdConfiguration("config/");
+        using var host = builder.Build();
+
+        await host.StartAsync();
+
+        Assert.Equal("http://127.0.0.1:1", builder.Configuration["Etcd:Endpoints"]);
+        Assert.Equal(_url, host.Services.GetRequiredService<IOptions<EtcdOptions>>().Value.Endpoints);
         await host.StopAsync();
     }
 
@@ -156,6 +184,11 @@ public sealed class StoreWaysSpec : IDisposable
     }
 
     public sealed class Shop
+    {
+        public int Price { get; set; }
+    }
+
+    public sealed class Offer
     {
         public int Price { get; set; }
     }
