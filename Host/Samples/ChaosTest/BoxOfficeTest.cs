@@ -16,7 +16,8 @@ public class BoxOfficeTest
     private static int LastPort = Random.Shared.Next(30_000, 32_500);
 
     [Fact]
-    public Task No_acknowledged_ticket_is_lost_and_there_are_never_two_reporters() => RunAsync(seed: 42, randomFaults: 2, FreePort);
+    public Task No_acknowledged_ticket_is_lost_and_there_are_never_two_reporters()
+        => RunAsync(seed: 42, randomFaults: 5, FreePort);
 
     internal static async Task RunAsync(int seed, int randomFaults, Func<int> freePort)
     {
@@ -29,9 +30,10 @@ public class BoxOfficeTest
             ConfigureHost = (host, _) => host.AddBoxOffice(),
             ConfigureAkka = (akka, instance) => akka.WithBoxOffice(instance.Name, freePort(), instances: 5),
         });
-        var office = new Supervisor(cluster);
+        using var office = new Auditor(cluster);
         using var customers = new Customers(cluster);
-        var first = await office.NextReportAsync();
+        await cluster.WaitForAkkaClusterAsync();
+        var first = await office.NextReportAsync(cluster.Members[0]);
 
         // The singleton's instance is cut off and keeps running, while an instance of the other kind is killed.
         var reporter = cluster.Instances.Single(instance => instance.Name == first.Instance);
@@ -42,24 +44,26 @@ public class BoxOfficeTest
 
         // The member among them returns with an empty disk.
         await (reporter.IsClientOnly ? killed : reporter).WipeAsync();
-        await office.HealAsync();
+        cluster.Heal();
+        await Task.WhenAll(reporter.StartAsync(), killed.StartAsync());
+        await cluster.WaitForAkkaClusterAsync();
 
-        await office.UntilAsync("the new price", async () =>
+        await cluster.WaitUntilAsync("the new price", async () =>
             await cluster.Members[0].Etcd.PutAsync($"{BoxOfficeOptions.Prefix}Price", $"{NewPrice}") > 0);
-        await office.UntilAsync("every instance to see it", () => cluster.Instances.All(static instance =>
+        await UntilAsync("every instance to see it", () => cluster.Instances.All(static instance =>
             instance.Services.GetRequiredService<IOptionsMonitor<BoxOfficeOptions>>().CurrentValue.Price == NewPrice));
 
         await cluster.RunFaultsAsync(new EtcdFaultSchedule
         {
             Rounds = randomFaults,
-            Faults = [EtcdFault.Kill, EtcdFault.Stop, EtcdFault.Pause, EtcdFault.Partition, EtcdFault.Wipe],
-            DuringFault = office.FailOverUnaidedAsync,
-            AfterFault = office.HealAsync,
+            DuringFault = office.FailOverAsync,
+            AfterFault = () => cluster.WaitForAkkaClusterAsync(),
         });
 
-        await office.UntilAsync("a sale at the new price", () => customers.Tickets.Any(static ticket => ticket.Price == NewPrice));
+        await UntilAsync("a sale at the new price", () =>
+            customers.Tickets.Any(static ticket => ticket.Price == NewPrice));
         var tickets = customers.FinishAsync();
-        await office.UntilAsync("the last orders", () => tickets.IsCompleted);
+        await UntilAsync("the last orders", () => tickets.IsCompleted);
 
         // Afterwards every show knows only what the store has kept.
         await Task.WhenAll(cluster.Instances.Select(static instance => instance.KillAsync()));
@@ -68,10 +72,12 @@ public class BoxOfficeTest
             await instance.StartAsync();
         }
 
-        var last = await office.NextReportAsync();
-        Assert.True(office.HasSeenShows, "the check for duplicate shows has found shows");
+        var last = await office.NextReportAsync(cluster.Members[0]);
+        await office.FinishAsync();
         AssertNothingIsLost(await tickets, last);
         AssertReportersTookTurns(await office.ReportsUntilAsync(last));
+
+        Task UntilAsync(string what, Func<bool> holds) => cluster.WaitUntilAsync(what, () => Task.FromResult(holds()));
 
         EtcdMember Pick(IReadOnlyList<EtcdMember> instances) => instances[cluster.Random.Next(instances.Count)];
     }
