@@ -136,6 +136,10 @@ internal sealed class ClientSurface : IClientSurface
         HealthMetrics.Register(_registry, node);
         BackupMetrics.Register(_registry, backup);
         CertificateMetrics.Register(_registry, _options.ClientTls, _options.PeerTls);
+        _registry.GaugeOf(
+            "actor_etcd_auth_file_superseded",
+            "Whether the cluster has recorded a newer auth file or password than this member's: 1 or 0.",
+            () => _declared is { IsSuperseded: true } ? 1 : 0);
         QuotaMetrics.Register(_registry, node);
         StandbyMetrics.Register(_registry, standby);
         _unsent = new UnsentMessages((ExtendedActorSystem)_system, node, _peers);

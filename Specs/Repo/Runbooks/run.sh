@@ -323,7 +323,7 @@ declared() {
   ssh root@127.10.1.1 "sed -i /^ETCD_STANDBY_/d etc/etcd.conf && echo ETCD_AUTH_FILE=/etc/etcd/auth.json >> etc/etcd.conf &&
     systemctl restart actor-etcd"
   has_newer_users 127.10.1.1
-  grep 'has applied a newer --auth-file' hosts/127.10.1.1/log
+  grep 'has recorded a newer --auth-file' hosts/127.10.1.1/log
 }
 
 "$1"

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence;
 
@@ -13,17 +14,18 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 internal sealed class AuthFile
 {
     private readonly Dictionary<string, PasswordFile> _passwordFiles = [];
+    private readonly (SecretFile File, string Directory) _source;
+    private (string Text, AuthFile File) _latest;
 
-    private AuthFile(Document document, string directory)
+    private AuthFile(SecretFile source, string text, string directory)
     {
+        (_source, _latest) = ((source, directory), (text, this));
+        var document = JsonSerializer.Deserialize(text, AuthFileJson.Default.Document) ?? new(null, null);
         Prunes = document.Prune;
         Roles = [.. (document.Roles ?? []).Select(static role => RoleOf(role.Key, role.Value ?? []))];
         Users = [.. (document.Users ?? []).Select(user => UserOf(user.Key, user.Value ?? new(null, null), directory))];
         Require(Users.Any(static user => user.Name == AuthUser.Root), "auth needs the user root; add it to \"users\"");
         Digest = ComputeDigest();
-
-        // A pipe can be read only now.
-        _ = ReadPasswords();
     }
 
     /// <summary>Whether the file also removes what it does not declare.</summary>
@@ -47,11 +49,14 @@ internal sealed class AuthFile
     {
         try
         {
-            var document = JsonSerializer.Deserialize(File.ReadAllText(path), AuthFileJson.Default.Document);
-            return new AuthFile(document ?? new(null, null), Path.GetDirectoryName(path) ?? "");
+            var source = new SecretFile(path);
+            var file = new AuthFile(source, source.ReadText(), Path.GetDirectoryName(path) ?? "");
+
+            // A pipe can be read only now.
+            _ = file.ReadPasswords();
+            return file;
         }
-        catch (Exception failure) when (failure is ConfigException or JsonException or ArgumentException
-            or IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (IsInvalid(failure) || failure is IOException or UnauthorizedAccessException)
         {
             var reason = failure is IOException ? FileFailure.Of(failure) : failure.Message;
             throw new ConfigException($"cannot use --auth-file {path}: {reason}");
@@ -70,6 +75,31 @@ internal sealed class AuthFile
             .ToImmutableDictionary(static user => user.Name, static user => user.PasswordFile!.Password!);
         return (passwords, [.. _passwordFiles.Values.Select(static file => file.Problem).OfType<string>()]);
     }
+
+    /// <summary>What the member would declare after a restart. While the file is unusable, its last edit.</summary>
+    public FileOnDisk ReadAgain()
+    {
+        if (_source.File.ReadText() is var text && text != _latest.Text)
+        {
+            try
+            {
+                _latest = (text, new AuthFile(_source.File, text, _source.Directory));
+            }
+            catch (Exception failure) when (IsInvalid(failure))
+            {
+                _latest.Text = text;
+            }
+        }
+
+        // Opening a pipe again would wait for a writer.
+        var readsPasswords = _latest.File.Digest != Digest && !_passwordFiles.Values.Any(static one => one.IsPipe);
+        var known = Users.Where(static user => user.PasswordFile is not null).Select(static user => user.Name);
+        return new(
+            _latest.File.Digest, readsPasswords ? _latest.File.ReadPasswords().Passwords.RemoveRange(known) : []);
+    }
+
+    private static bool IsInvalid(Exception failure)
+        => failure is ConfigException or JsonException or ArgumentException;
 
     private static AuthRole RoleOf(string name, Grant?[] grants)
     {
@@ -145,6 +175,10 @@ internal sealed class AuthFile
 
     internal sealed record Grant(string? Access, string? Key, string? Prefix);
 }
+
+/// <summary>An auth file as it is now, which may differ from the one with which the member started.</summary>
+/// <param name="AddedPasswords">Those of the users who had no password file at the start.</param>
+internal sealed record FileOnDisk(Bytes Digest, ImmutableDictionary<string, string> AddedPasswords);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

@@ -18,7 +18,24 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
     private bool _isRegistered;
     private bool _wantsRecord;
     private bool _wasOrphaned;
+    private bool _awaitsRollback;
+    private FileOnDisk _recorded = new(file.Digest, []);
     private string[] _problems = [];
+
+    /// <summary>Whether the record has a newer version of this member's file, or of one of its passwords.</summary>
+    public bool IsSuperseded
+    {
+        get
+        {
+            var record = DeclarationRecord.Decode(cluster.Auth.Declarations.Memory);
+            return file.Users.Where(static user => user.PasswordFile is not null)
+                .Select(user => record.Passwords.GetValueOrDefault(user.Name, DeclarationHistory.Empty))
+                .Append(record.File)
+                .Any(history => history.IsSupersededAt(cluster.Self));
+        }
+    }
+
+    private DeclarationHistory Files => DeclarationRecord.DecodeFile(cluster.Auth.Declarations.Memory);
 
     private bool HasRecord => !cluster.Auth.Declarations.IsEmpty;
 
@@ -39,7 +56,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         }
 
         Report(problems);
-        await RunAsync(DeclarationStep.Start, passwords);
+        await ApplyAsync(passwords);
 
         // This comes last, so that the first client finds its user complete. Every file asks for it, so a superseded
         // one may do it too.
@@ -52,34 +69,55 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         file.AppliedPasswords = passwords;
     }
 
-    /// <summary>Applies changed password files, and adds the member to a record that began after its start.</summary>
+    /// <summary>
+    /// Applies changed password files, and adds the member to a record that began after its start. It also records an
+    /// edited file: a version that only waits for a restart must not pass for a new one after a later change.
+    /// </summary>
     public async Task RefreshAsync()
     {
         var applied = file.AppliedPasswords!;
         var (passwords, problems) = file.ReadPasswords();
         Report(problems);
         var changed = passwords.Except(applied).ToImmutableDictionary();
+        var onDisk = file.ReadAgain();
         if (!_isRegistered && await MayRegisterAsync(applied, hasChange: !changed.IsEmpty))
         {
             await cluster.LinearizeAsync();
-            await RunAsync(DeclarationStep.Register, applied);
+            await RunAsync(DeclarationStep.Register, onDisk.Digest, applied.SetItems(onDisk.AddedPasswords));
+            _recorded = _isRegistered ? onDisk : _recorded;
         }
 
-        if (!changed.IsEmpty)
+        onDisk = _isRegistered ? onDisk : _recorded;
+        changed = changed.SetItems(onDisk.AddedPasswords.Except(_recorded.AddedPasswords));
+        var isEdited = onDisk.Digest != _recorded.Digest;
+        if (isEdited || !changed.IsEmpty)
         {
             await cluster.LinearizeAsync();
-            await RunAsync(DeclarationStep.Reload, changed);
-            file.AppliedPasswords = passwords;
+            await RunAsync(DeclarationStep.Reload, onDisk.Digest, changed);
+            (file.AppliedPasswords, _recorded) = (passwords, onDisk);
+            if (isEdited)
+            {
+                Log("the file was edited; a member applies it at its next start");
+            }
+        }
+
+        if (_awaitsRollback && onDisk.Digest == file.Digest && Files.IsCurrentAt(cluster.Self))
+        {
+            await cluster.LinearizeAsync();
+            await ApplyAsync(passwords);
         }
 
         WarnIfOrphaned();
     }
 
+    // The member that completes a rollback may be one that does not restart.
+    private async Task ApplyAsync(ImmutableDictionary<string, string> passwords)
+        => _awaitsRollback = !await RunAsync(DeclarationStep.Start, file.Digest, passwords);
+
     // A rollback that removes the only member with the new file restarts no other one.
     private void WarnIfOrphaned()
     {
-        var isOrphaned = DeclarationRecord.DecodeFile(cluster.Auth.Declarations.Memory)
-            .Trimmed([cluster.Self, .. cluster.Members]).IsOrphaned;
+        var isOrphaned = Files.Trimmed([cluster.Self, .. cluster.Members], versionsKept: 1).IsOrphaned;
         if (isOrphaned && !_wasOrphaned)
         {
             logger.LogWarning("no member has the current --auth-file, whose users and roles still apply; "
@@ -101,19 +139,21 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
             // The first file in the record counts as current, which it is not if another has changed the users since.
             await cluster.LinearizeAsync();
             var auth = cluster.Auth;
-            var (wanted, _) = await PlannerOf(applied).PlanAsync(DeclarationStep.Start, auth, [cluster.Self]);
+            var planner = PlannerOf(file.Digest, applied);
+            var (wanted, _) = await planner.PlanAsync(DeclarationStep.Start, auth, [cluster.Self]);
             _wantsRecord = !DeclareUsersRequest.Between(auth, wanted).ChangesAccess;
         }
 
         return _wantsRecord || hasChange;
     }
 
-    private DeclarationPlanner PlannerOf(ImmutableDictionary<string, string> passwords)
-        => new(file, passwords, cluster.Self, bcrypt);
+    private DeclarationPlanner PlannerOf(Bytes onDisk, ImmutableDictionary<string, string> passwords)
+        => new(file, onDisk, passwords, cluster.Self, bcrypt);
 
-    private async Task RunAsync(DeclarationStep step, ImmutableDictionary<string, string> passwords)
+    /// <returns>Whether the member's file was the current one.</returns>
+    private async Task<bool> RunAsync(DeclarationStep step, Bytes onDisk, ImmutableDictionary<string, string> passwords)
     {
-        var planner = PlannerOf(passwords);
+        var planner = PlannerOf(onDisk, passwords);
         while (true)
         {
             var auth = cluster.Auth;
@@ -121,7 +161,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
             if (await TryChangeAsync(auth, wanted, needsRecord: file.Prunes || step != DeclarationStep.Start))
             {
                 warnings.ForEach(warning => logger.LogWarning("{Warning}", warning));
-                return;
+                return DeclarationRecord.DecodeFile(wanted.Declarations.Memory).IsCurrentAt(cluster.Self);
             }
 
             await cluster.LinearizeAsync();

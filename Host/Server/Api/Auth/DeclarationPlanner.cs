@@ -12,14 +12,16 @@ internal enum DeclarationStep
     /// <summary>The member applied its file before the cluster kept a record. It only adds itself to that.</summary>
     Register,
 
-    /// <summary>Password files have changed. Nothing but those passwords is applied.</summary>
+    /// <summary>Files have changed under the running member. It records that, and applies only passwords.</summary>
     Reload,
 }
 
 /// <summary>Decides what one member's auth file makes of the users, the roles and their record.</summary>
+/// <param name="file">The file with which the member started.</param>
+/// <param name="onDisk">The digest of the file as it is now.</param>
 /// <param name="passwords">The passwords that the step concerns, by user.</param>
 internal sealed class DeclarationPlanner(
-    AuthFile file, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt)
+    AuthFile file, Bytes onDisk, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt)
 {
     // A conflict with another member repeats the plan, which must then be quick.
     private readonly Dictionary<(Bytes Hash, string Password), bool> _comparisons = [];
@@ -30,21 +32,16 @@ internal sealed class DeclarationPlanner(
         DeclarationStep step, AuthState auth, MemberId[] members)
     {
         List<string> warnings = [];
-        var record = WithFile(DeclarationRecord.Decode(auth.Declarations.Memory).Trimmed(members), step);
-        var isCurrent = record.File.IsCurrentAt(self);
-        if (!isCurrent && step != DeclarationStep.Register)
+        var before = DeclarationRecord.Decode(auth.Declarations.Memory).Trimmed(members);
+        var record = await WithPasswordsAsync(WithFile(before, step), auth, step);
+        var isCurrent = IsCurrent(record);
+        warnings.AddRange(Rollbacks(before, record));
+        if (!record.File.IsCurrentAt(self) && step != DeclarationStep.Register)
         {
-            warnings.Add("the cluster has applied a newer --auth-file, so this member applies only changed "
-                + "passwords; restart it with the current file. A rollback applies once every member has restarted");
+            warnings.Add("the cluster has recorded a newer --auth-file, so this member applies only changed passwords; "
+                + "give it the current file. To roll back, give most members the earlier file and restart one");
         }
 
-        // The last member with the current file may have left, and a leaked password must still be replaceable. But a
-        // superseded file gives no password to a user who has lost it.
-        string[] users = isCurrent || step == DeclarationStep.Register
-            ? [.. passwords.Keys]
-            : [.. passwords.Keys.Where(name => HasDeclaredPassword(name, record, auth))];
-        var before = record.Passwords;
-        record = await WithPasswordsAsync(users, record, auth, step);
         if (isCurrent && step == DeclarationStep.Start)
         {
             auth = DeclaredGrants.Apply(file, record, auth);
@@ -53,10 +50,11 @@ internal sealed class DeclarationPlanner(
 
         if (step != DeclarationStep.Register)
         {
-            var changed = users.Where(name => isCurrent || IsSuperseding(name));
+            // A leaked password must be replaceable at any member. But only the current file gives a user one.
+            var changed = passwords.Keys.Where(name => isCurrent || IsReplaced(name));
             auth = await SetPasswordsAsync(changed, record, auth, warnings);
         }
-        else if (!isCurrent || users.Any(name => !record.Passwords[name].IsCurrentAt(self)))
+        else if (!record.File.IsCurrentAt(self) || passwords.Keys.Any(IsSuperseded))
         {
             // Nothing tells which is newer: that member may have returned with files from before a change.
             warnings.Add("the record of auth files began with another member's --auth-file or passwords, which differ "
@@ -66,23 +64,48 @@ internal sealed class DeclarationPlanner(
 
         return (auth.WithDeclarations(Trimmed(record, auth, members).Encode()), warnings);
 
-        bool IsSuperseding(string name)
-            => record.Passwords[name].Versions[0].Fingerprint != before[name].Versions[0].Fingerprint;
+        bool IsSuperseded(string name) => record.Passwords[name].IsSupersededAt(self);
+
+        bool IsReplaced(string name) => before.Users.Contains(name)
+            && auth.FindUser(name) is { PasswordHash.IsEmpty: false }
+            && before.Passwords.TryGetValue(name, out var history)
+            && history.Current != record.Passwords[name].Current;
     }
 
-    private static bool HasDeclaredPassword(string name, DeclarationRecord record, AuthState auth)
-        => record.Passwords.ContainsKey(name) && auth.FindUser(name) is { PasswordHash.IsEmpty: false };
+    private static IEnumerable<string> Rollbacks(DeclarationRecord before, DeclarationRecord after)
+    {
+        return before.Passwords
+            .Where(one => IsRolledBack(one.Value, after.Passwords[one.Key]))
+            .Select(static one => $"password of the user {one.Key}")
+            .Concat(IsRolledBack(before.File, after.File) ? ["--auth-file"] : [])
+            .Select(static what => $"most members have an earlier {what}, which is therefore the current one again");
+
+        static bool IsRolledBack(DeclarationHistory before, DeclarationHistory after)
+            => before.Current != after.Current && before.Find(after.Current) is not null;
+    }
+
+    /// <summary>Whether the member started with the current file, and still has it.</summary>
+    private bool IsCurrent(DeclarationRecord record) => record.File.IsCurrentAt(self) && onDisk == file.Digest;
 
     private DeclarationRecord WithFile(DeclarationRecord record, DeclarationStep step)
     {
-        var supersedes = step == DeclarationStep.Start;
-        if (record.File.Versions.FirstOrDefault(version => version.Fingerprint == file.Digest) is { } known)
+        var isUnrecorded = step != DeclarationStep.Reload && record.File.Find(file.Digest) is null;
+        var isEdited = record.File.Find(onDisk)?.Members.Contains(self) != true;
+        record = record with
         {
-            record = record with { File = record.File.With(self, known, supersedes) };
-            return record.File.IsCurrentAt(self) ? WithNames(record) : record;
-        }
+            File = step switch
+            {
+                DeclarationStep.Start => With(record.File, onDisk, supersedes: true),
+                DeclarationStep.Reload => With(record.File, onDisk, supersedes: isEdited),
+                _ => With(With(record.File, file.Digest, supersedes: false), onDisk, supersedes: false),
+            },
+        };
+        return isUnrecorded || IsCurrent(record) ? WithNames(record) : record;
 
-        return WithNames(record with { File = record.File.WithNew(self, file.Digest, supersedes) });
+        DeclarationHistory With(DeclarationHistory history, Bytes digest, bool supersedes)
+            => history.Find(digest) is { } known
+                ? history.With(self, known, supersedes)
+                : history.WithNew(self, digest, supersedes);
     }
 
     private DeclarationRecord WithNames(DeclarationRecord record) => record with
@@ -92,9 +115,9 @@ internal sealed class DeclarationPlanner(
     };
 
     private async Task<DeclarationRecord> WithPasswordsAsync(
-        string[] users, DeclarationRecord record, AuthState auth, DeclarationStep step)
+        DeclarationRecord record, AuthState auth, DeclarationStep step)
     {
-        foreach (var name in users)
+        foreach (var name in passwords.Keys)
         {
             // Beside a superseded file, a password is a change only if the member is known to have had another.
             var history = record.Passwords.GetValueOrDefault(name, DeclarationHistory.Empty);
@@ -122,7 +145,7 @@ internal sealed class DeclarationPlanner(
             else if (!record.Passwords[user.Name].IsCurrentAt(self))
             {
                 warnings.Add($"the cluster has applied a newer password of the user {user.Name}, which stays; "
-                    + "put that into this member's password file. An earlier one applies once every member has it");
+                    + "put that into this member's password file. To roll back, give most members the earlier one");
             }
             else if (await HashAsync(user.Name, auth) is var hash && hash != user.PasswordHash)
             {
@@ -137,12 +160,11 @@ internal sealed class DeclarationPlanner(
     {
         record = record.Trimmed(members);
 
-        // A dropped user's passwords are needed for as long as a member's file may still declare that user.
-        var isSettled = record.File.IsCurrentAt(self) && !record.File.HasLaggingMember;
-        var dropped = isSettled ? record.Passwords.Keys.Except(file.Users.Select(static user => user.Name)) : [];
+        var declared = file.Users.Select(static user => user.Name);
+        var dropped = IsCurrent(record) ? record.Passwords.Keys.Except(declared) : [];
         return new(
             record.File,
-            record.Passwords.RemoveRange(dropped),
+            record.Passwords.RemoveRange(dropped.Skip(DeclarationRecord.DroppedUsersKept)),
             record.Users.Intersect(auth.Users.Keys),
             record.Roles.Intersect(auth.Roles.Keys));
     }

@@ -17,6 +17,15 @@ internal sealed record DeclarationRecord(
     ImmutableSortedSet<string> Users,
     ImmutableSortedSet<string> Roles)
 {
+    /// <summary>Every edit that is saved on a host makes a version.</summary>
+    public const int FilesKept = 100;
+
+    /// <summary>Each of them costs a bcrypt comparison when a password changes.</summary>
+    public const int PasswordsKept = 16;
+
+    /// <summary>The passwords of dropped users stay, because such a user may be declared again.</summary>
+    public const int DroppedUsersKept = 100;
+
     /// <exception cref="MalformedMessageException">The bytes are not a record.</exception>
     public static DeclarationRecord Decode(ProtoFields fields) => new(
         DecodeFile(fields),
@@ -30,9 +39,11 @@ internal sealed record DeclarationRecord(
     /// <inheritdoc cref="DeclarationHistory.Trimmed"/>
     public DeclarationRecord Trimmed(MemberId[] members) => this with
     {
-        File = File.Trimmed(members),
+        File = File.Trimmed(members, FilesKept),
         Passwords = Passwords.ToImmutableSortedDictionary(
-            static password => password.Key, password => password.Value.Trimmed(members), NameOrder.Instance),
+            static password => password.Key,
+            password => password.Value.Trimmed(members, PasswordsKept),
+            NameOrder.Instance),
     };
 
     public byte[] Encode()
@@ -49,7 +60,9 @@ internal sealed record DeclarationRecord(
         => new(fields.String(1), new(fields.Messages(2, ReadVersion)));
 
     private static DeclaredVersion ReadVersion(ProtoFields fields)
-        => new(fields.Bytes(1), [.. fields.Messages(2, static member => new MemberId(member.UInt64(1)))]);
+        => new(fields.Bytes(1), [.. fields.Messages(2, ReadMember)], [.. fields.Messages(3, ReadMember)]);
+
+    private static MemberId ReadMember(ProtoFields fields) => new(fields.UInt64(1));
 
     private static void Write(ProtoBuffer writer, KeyValuePair<string, DeclarationHistory> password)
     {
@@ -60,6 +73,9 @@ internal sealed record DeclarationRecord(
     private static void Write(ProtoBuffer writer, DeclaredVersion version)
     {
         writer.Bytes(1, version.Fingerprint.Span);
-        writer.Messages(2, version.Members, static (nested, member) => nested.UInt64(1, member.Value));
+        writer.Messages(2, version.Members, Write);
+        writer.Messages(3, version.Returned, Write);
     }
+
+    private static void Write(ProtoBuffer writer, MemberId member) => writer.UInt64(1, member.Value);
 }

@@ -22,6 +22,9 @@ internal sealed class DeclaredUsers(AuthFile file, EtcdNode node, Bcrypt bcrypt,
     /// </summary>
     public string? Problem => HoldsClients || IsInFirstAttempt ? "--auth-file has not been applied yet" : null;
 
+    /// <inheritdoc cref="AuthFileSync.IsSuperseded"/>
+    public bool IsSuperseded => _sync.IsSuperseded;
+
     private bool IsInFirstAttempt => !_applied.Task.IsCompleted && _failure is null;
 
     /// <exception cref="EtcdException">Clients are still held after the request timeout.</exception>
@@ -46,7 +49,7 @@ internal sealed class DeclaredUsers(AuthFile file, EtcdNode node, Bcrypt bcrypt,
         _applied.SetResult();
     }
 
-    /// <summary>Applies the file, and then follows its password files until the member stops.</summary>
+    /// <summary>Applies the file, and then follows it and its password files until the member stops.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await ApplyAsync(stopping);

@@ -15,6 +15,8 @@ internal sealed class PasswordFile(string path)
     /// <summary>Why the last <see cref="Refresh"/> found no valid password; null if it did.</summary>
     public string? Problem { get; private set; }
 
+    public bool IsPipe => _file is { IsPipe: true };
+
     public void Refresh()
     {
         try

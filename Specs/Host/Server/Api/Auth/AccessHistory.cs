@@ -56,7 +56,7 @@ internal sealed class AccessHistory(string directory, int seed)
         }
 
         // The model never forgets a version.
-        for (var step = 0; step < steps && _model.Changes < DeclarationHistory.VersionsKept; step++)
+        for (var step = 0; step < steps && _model.Changes < DeclarationRecord.PasswordsKept; step++)
         {
             await StepAsync(Pick(_hosts));
             Check();
@@ -185,7 +185,8 @@ internal sealed class AccessHistory(string directory, int seed)
         var before = _cluster.Auth;
         host.Sync = await _cluster.StartAsync(host.Id, path);
         _cluster.Interference = null;
-        StaleStarts += _model.IsStale(FileOf(host)) ? 1 : 0;
+        host.AwaitsRollback = _model.IsStale(FileOf(host));
+        StaleStarts += host.AwaitsRollback ? 1 : 0;
         var passwords = host.LoadChanged();
         _trace.Add($"{host.Id} starts with {host.File.Json} and {string.Join(' ', passwords)}");
         _model = _model.Apply(FileOf(host), host.File, passwords, isStart: true);
@@ -203,6 +204,12 @@ internal sealed class AccessHistory(string directory, int seed)
             if (host.LoadChanged() is { Count: > 0 } changed)
             {
                 _model = _model.Apply(FileOf(host), host.File, changed, isStart: false);
+            }
+
+            if (host.AwaitsRollback && _model.IsCurrent(FileOf(host)))
+            {
+                host.AwaitsRollback = false;
+                _model = _model.Apply(FileOf(host), host.File, host.Loaded, isStart: true);
             }
         }
     }
@@ -348,6 +355,9 @@ internal sealed class AccessHistory(string directory, int seed)
 
         /// <summary>What the running process has read from them.</summary>
         public Dictionary<string, string> Loaded { get; } = [];
+
+        /// <summary>Whether the member started with a superseded file, and has not applied it since.</summary>
+        public bool AwaitsRollback { get; set; }
 
         /// <summary>Null while the member is down.</summary>
         public AuthFileSync? Sync { get; set; }

@@ -47,6 +47,8 @@ internal sealed record AccessModel
 
     public bool IsStale(Offer file) => File.IsStale(file);
 
+    public bool IsCurrent(Offer file) => File.Current == file.Value;
+
     public bool Allows(string user, string access, string key) => Users[user].Roles.Any(role => role == "root"
         || Roles[role].Any(grant => grant.Value.Contains(access, StringComparison.Ordinal)
             && (grant.Key == $"key {key}" || grant.Key == $"prefix {key[0]}")));
@@ -54,17 +56,13 @@ internal sealed record AccessModel
     /// <param name="passwords">At a start, all that are readable; otherwise those that have changed.</param>
     public AccessModel Apply(Offer offer, ModelFile file, Dictionary<string, string> passwords, bool isStart)
     {
-        var isCurrent = isStart ? !IsStale(offer) : File.Current == offer.Value;
+        var isCurrent = isStart ? !IsStale(offer) : IsCurrent(offer);
         var next = this with { File = isCurrent ? File.Take(offer) : File.Note(offer) };
         if (isCurrent)
         {
             next = next with { DeclaredNames = DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys) };
             next = isStart ? next.WithGrants(file) : next;
             next = passwords.Aggregate(next, (model, one) => model.WithPassword(one.Key, Of(one.Value)));
-            if (next.File.IsUnanimous(offer))
-            {
-                next = next with { Passwords = next.Passwords.RemoveRange(Passwords.Keys.Except(file.Users.Keys)) };
-            }
         }
         else
         {
@@ -119,15 +117,15 @@ internal sealed record AccessModel
     /// <summary>Beside a superseded file, only a change of a declared password counts.</summary>
     private AccessModel WithChangedPassword(string user, Offer password)
     {
-        if (!Passwords.TryGetValue(user, out var history) || Users.GetValueOrDefault(user).Password is null)
+        var history = Passwords.GetValueOrDefault(user, new());
+        var isNews = !history.IsStale(password) && password.Value != history.Current;
+        if (!isNews || !history.Last.ContainsKey(password.Member))
         {
-            return this;
+            return this with { Passwords = Passwords.SetItem(user, history.Note(password)) };
         }
 
-        var isNews = !history.IsStale(password) && password.Value != history.Current;
-        return isNews && history.Last.ContainsKey(password.Member)
-            ? WithPassword(user, password)
-            : this with { Passwords = Passwords.SetItem(user, history.Note(password)) };
+        var hasDeclaredPassword = DeclaredNames.Contains(user) && Users.GetValueOrDefault(user).Password is not null;
+        return WithPassword(user, password) is var next && hasDeclaredPassword ? next : next with { Users = Users };
     }
 
     private sealed record History
@@ -138,14 +136,31 @@ internal sealed record AccessModel
 
         public ImmutableDictionary<ulong, string> Last { get; init; } = ImmutableDictionary<ulong, string>.Empty;
 
-        public bool IsUnanimous(Offer offer) => offer.Members
-            .All(member => member == offer.Member || Last.GetValueOrDefault(member, offer.Value) == offer.Value);
+        /// <summary>The members that went from the current version to the one that they have.</summary>
+        public ImmutableHashSet<ulong> Returned { get; init; } = [];
 
-        public bool IsStale(Offer offer) => offer.Value != Current && Seen.Contains(offer.Value) && !IsUnanimous(offer);
+        public bool IsStale(Offer offer)
+            => offer.Value != Current && Seen.Contains(offer.Value) && !Note(offer).IsWantedBack(offer);
 
-        public History Take(Offer offer) => Note(offer) with { Current = offer.Value };
+        public History Take(Offer offer)
+            => offer.Value == Current ? Note(offer) : Note(offer) with { Current = offer.Value, Returned = [] };
 
-        public History Note(Offer offer)
-            => this with { Seen = Seen.Add(offer.Value), Last = Last.SetItem(offer.Member, offer.Value) };
+        public History Note(Offer offer) => Last.GetValueOrDefault(offer.Member) == offer.Value ? this : this with
+        {
+            Current = Current ?? offer.Value,
+            Seen = Seen.Add(offer.Value),
+            Last = Last.SetItem(offer.Member, offer.Value),
+            Returned = Current is not null && Last.GetValueOrDefault(offer.Member) == Current
+                ? Returned.Add(offer.Member)
+                : Returned.Remove(offer.Member),
+        };
+
+        private bool IsWantedBack(Offer offer)
+        {
+            var members = offer.Members.Where(Last.ContainsKey).ToArray();
+            var isCurrentGone = members.All(member => Last[member] != Current);
+            var votes = members.Count(one => Last[one] == offer.Value && (isCurrentGone || Returned.Contains(one)));
+            return 2 * votes > members.Length;
+        }
     }
 }

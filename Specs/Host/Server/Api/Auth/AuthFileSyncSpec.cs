@@ -53,6 +53,50 @@ public sealed class AuthFileSyncSpec : IDisposable
         Assert.InRange(staleStarts, 20, int.MaxValue);
     }
 
+    [Fact]
+    public async Task Access_beside_one_stale_host_follows_what_the_operator_pushed_last()
+    {
+        foreach (var seed in Enumerable.Range(SpecEnvironment.NextSeed(), SpecEnvironment.Length(brief: 20, full: 500)))
+        {
+            _output.WriteLine($"seed {seed}");
+            await new StaleHostHistory(Path.Combine(_dir.Path, $"{seed}"), seed).RunAsync(steps: 40);
+        }
+    }
+
+    [Fact]
+    public async Task Edited_file_is_not_applied_before_a_start_and_an_invalid_one_is_ignored()
+    {
+        var member = await StartAsync(1, Pruning);
+        var other = await StartAsync(2, Pruning);
+
+        Edit(1, "{'users': ");
+        await member.RefreshAsync();
+        Assert.False(other.IsSuperseded);
+
+        Edit(1, Old);
+        await member.RefreshAsync();
+        Assert.Equal((false, true), (member.IsSuperseded, other.IsSuperseded));
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [Fact]
+    public async Task Rollback_that_running_members_complete_is_applied_by_the_one_that_restarted()
+    {
+        await StartAsync(1, Pruning);
+        await StartAsync(1, Old);
+        var running = await StartAsync(2, Old);
+        await StartAsync(3, Old);
+
+        var restarted = await StartAsync(1, Pruning);
+        Assert.NotNull(_cluster.Auth.FindUser("ci"));
+        Edit(2, Pruning);
+        await running.RefreshAsync();
+        await restarted.RefreshAsync();
+
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+        Assert.True(_cluster.Log.Has(LogLevel.Warning, "most members have an earlier --auth-file"));
+    }
+
     [Theory]
     [InlineData(3)]
     [InlineData(4)]
@@ -67,14 +111,14 @@ public sealed class AuthFileSyncSpec : IDisposable
         await StartAsync(member, Old);
 
         Assert.Equal(revision, _cluster.Auth.Revision);
-        Assert.True(_cluster.Log.Has(LogLevel.Warning, "has applied a newer --auth-file"));
+        Assert.True(_cluster.Log.Has(LogLevel.Warning, "has recorded a newer --auth-file"));
     }
 
     [Fact]
     public async Task Member_that_was_down_for_more_changes_than_are_kept_still_changes_nothing()
     {
         await StartAsync(3, Old);
-        for (var change = 0; change < 2 * DeclarationHistory.VersionsKept; change++)
+        for (var change = 0; change < 2 * DeclarationRecord.FilesKept; change++)
         {
             await StartAsync(1, $"{{'prune': true, 'users': {{'root': {{}}, 'u{change}': {{}}}}}}");
         }
@@ -83,7 +127,7 @@ public sealed class AuthFileSyncSpec : IDisposable
 
         Assert.Null(_cluster.Auth.FindUser("ci"));
         var record = DeclarationRecord.Decode(_cluster.Auth.Declarations.Memory);
-        Assert.Equal((DeclarationHistory.VersionsKept + 1, 2), (record.File.Versions.Length, record.Users.Count));
+        Assert.Equal((DeclarationRecord.FilesKept + 1, 2), (record.File.Versions.Length, record.Users.Count));
     }
 
     [Fact]
@@ -99,7 +143,7 @@ public sealed class AuthFileSyncSpec : IDisposable
     }
 
     [Fact]
-    public async Task Earlier_file_and_password_apply_again_only_once_every_member_has_them()
+    public async Task Earlier_file_and_password_apply_again_only_once_most_members_have_them()
     {
         await StartAsync(1, Old);
         await StartAsync(3, Old);
@@ -241,7 +285,7 @@ public sealed class AuthFileSyncSpec : IDisposable
         await StartAsync(3, New);
         await StartAsync(1, New);
         Assert.True(HasPassword("root", "2"));
-        Assert.False(_cluster.Log.Has(LogLevel.Warning, "has applied a newer"));
+        Assert.False(_cluster.Log.Has(LogLevel.Warning, " a newer "));
     }
 
     [Fact]
@@ -363,7 +407,9 @@ public sealed class AuthFileSyncSpec : IDisposable
     }
 
     private Task<AuthFileSync> StartAsync(int member, string json)
-        => _cluster.StartAsync((ulong)member, Write("auth.json", json.Replace('\'', '"')));
+        => _cluster.StartAsync((ulong)member, Edit(member, json));
+
+    private string Edit(int member, string json) => Write($"auth-{member}.json", json.Replace('\'', '"'));
 
     private bool HasPassword(string user, string password)
         => Bcrypt.IsOf(_cluster.Auth.Users[user].PasswordHash, Encoding.UTF8.GetBytes(password));
