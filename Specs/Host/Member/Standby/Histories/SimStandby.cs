@@ -14,6 +14,7 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
     private bool _sawAmbiguousGap;
     private bool _wasMisled;
     private bool _isJustCopied;
+    private bool _hasMisleadingWatch;
 
     public SimCluster Source => source;
 
@@ -129,11 +130,12 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
     {
         var revision = View.Revision;
         var hasRevision = source.View.CompactRevision <= revision && revision <= source.View.Revision;
+        _hasMisleadingWatch = false;
         if (_isJustCopied && world.Source.Restores > 0 && hasRevision)
         {
             var (ours, theirs) = (Truth.KeysOf(View), Truth.KeysOf(source.View, revision));
             var repeatsLastPut = ours.Any(key => key.Value.Modified == revision && theirs.Contains(key));
-            _wasMisled |= !ours.SequenceEqual(theirs) && world.Excuses(repeatsLastPut, Exemption.RepeatedPut);
+            _hasMisleadingWatch = repeatsLastPut && !ours.SequenceEqual(theirs);
         }
 
         _isJustCopied = false;
@@ -149,7 +151,13 @@ internal sealed class SimStandby(StandbyHistory world, string name, SimCluster s
         var (phase, revision) = (Phase, View.Revision);
         var keys = request is StandbyRequest.Append or StandbyRequest.Commit or StandbyRequest.ForcePromotion ? Truth.KeysOf(View) : null;
         var error = Append(request);
-        _isJustCopied |= request is StandbyRequest.Commit && error == EtcdError.None;
+        if (error == EtcdError.None && request is StandbyRequest.Append or StandbyRequest.Commit)
+        {
+            // A watch that is opened before a snapshot misleads nobody: the snapshot is compared first.
+            _wasMisled |= world.Excuses(_hasMisleadingWatch && request is StandbyRequest.Append, Exemption.RepeatedPut);
+            (_isJustCopied, _hasMisleadingWatch) = (request is StandbyRequest.Commit, false);
+        }
+
         world.Trace($"{Name}: {request.GetType().Name} {error} -> {Phase} @{View.Revision} [{LeasesText}] {View.Standby?.Divergence}");
         if (Phase == StandbyPhase.Promoted && phase != StandbyPhase.Promoted)
         {

@@ -24,8 +24,8 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
             : [.. Enumerable.Range(first == NewSeeds ? Random.Shared.Next(1 << 30) : first, count)]);
 
     [Fact]
-    public Task Standby_misled_by_a_restore_just_after_its_snapshot_ends_up_equal_or_diverged()
-        => CheckAsync(isOldEtcd: false, static run => run.RestoreBetweenSnapshotAndWatch(), Exemption.RepeatedPut);
+    public Task Standby_whose_source_is_restored_just_after_its_snapshot_applies_nothing_of_the_new_history()
+        => CheckAsync(isOldEtcd: false, static run => run.RestoreBetweenSnapshotAndWatch());
 
     [Fact]
     public Task Promotion_after_an_undone_change_of_users_at_an_old_etcd_keeps_the_users()
