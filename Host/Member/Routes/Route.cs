@@ -2,7 +2,7 @@ namespace ActorEtcd.Host.Member.Routes;
 
 /// <summary>An RPC or an HTTP path with its access rules. Nothing can be served without one; see <see cref="Rpcs"/> and <see cref="HttpRoutes"/>.</summary>
 /// <param name="Path">For an RPC, <c>/service/method</c>. An HTTP path that ends in a slash also matches everything below it.</param>
-internal sealed record Route(string Path, Requirement Requires, Auditing Auditing = Auditing.Refusals)
+internal record Route(string Path, Requirement Requires, Auditing Auditing = Auditing.Refusals)
 {
     /// <summary>What a request that only reads requires, if that is less: an HTTP GET, or a list of the alarms.</summary>
     public Requirement? ReadRequires { get; init; }
@@ -21,12 +21,6 @@ internal sealed record Route(string Path, Requirement Requires, Auditing Auditin
     /// must change and reveal nothing before its first write, and make that write with the call's <see cref="Caller"/>.
     /// </summary>
     public bool WritesConditionally { get; init; }
-
-    /// <summary>The full name of an RPC's service.</summary>
-    public string Service => Path[1..Path.LastIndexOf('/')];
-
-    /// <summary>The name of an RPC.</summary>
-    public string Method => Path[(Path.LastIndexOf('/') + 1)..];
 
     /// <summary>An HTTP path below this one, with the same rules.</summary>
     public Route Below(string name) => this with { Path = $"{Path.TrimEnd('/')}/{name}" };

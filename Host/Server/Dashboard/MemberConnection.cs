@@ -40,9 +40,8 @@ internal sealed class MemberConnection : IAsyncDisposable
         var table = new GrpcMethodTable(new MetricRegistry(), guard);
         foreach (var method in GatewayRoutes.All.Values.Distinct().Append(ServiceDescriptors.UsageTop))
         {
-            var (service, name) = (method.Service.FullName, method.Name);
-            var type = CallForwarder.TypeOf(method);
-            table.Add(Rpcs.Of(service, name), type, passage.HandlerOf(service, name, type, name == "Range" || CallForwarder.IsRead(name)));
+            var (route, type) = (Rpcs.Of(method.Service.FullName, method.Name), CallForwarder.TypeOf(method));
+            table.Add(route, type, passage.HandlerOf(route, type));
         }
 
         table.Freeze();

@@ -9,7 +9,7 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// <summary>Logs one line per call. Message contents are omitted, because keys and values may be sensitive.</summary>
 internal sealed class CallLog(LogWriter log) : IGrpcGuard
 {
-    public GrpcHandler Wrap(Route route, GrpcHandler handler) => async call =>
+    public GrpcHandler Wrap(RpcRoute route, GrpcHandler handler) => async call =>
     {
         var begun = Stopwatch.GetTimestamp();
         var requestBytes = call.Request.Length;

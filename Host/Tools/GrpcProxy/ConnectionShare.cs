@@ -14,17 +14,14 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// <param name="log">Null if calls are not logged.</param>
 internal sealed class ConnectionShare(long streams, IGrpcGuard? log) : IGrpcGuard
 {
-    private static readonly Route[] Coalesced = [Rpcs.Watch, Rpcs.LeaseKeepAlive, Rpcs.HealthWatch];
-    private static readonly Route[] LongLived = [Rpcs.Lock, Rpcs.Campaign, Rpcs.Observe, Rpcs.Snapshot, Rpcs.RangeStream, Rpcs.Reflection, Rpcs.ReflectionAlpha];
-
     private readonly ConditionalWeakTable<ClientAccount, SemaphoreSlim> _longLived = [];
     private readonly ConditionalWeakTable<ClientAccount, SemaphoreSlim> _brief = [];
     private readonly ConditionalWeakTable<ClientAccount, SemaphoreSlim> _streamRequests = [];
 
-    public GrpcHandler Wrap(Route route, GrpcHandler handler)
+    public GrpcHandler Wrap(RpcRoute route, GrpcHandler handler)
     {
-        GrpcHandler bounded = Coalesced.Contains(route) ? handler
-            : LongLived.Contains(route) ? call => RunOrRefuseAsync(call, handler)
+        GrpcHandler bounded = route.Length == CallLength.Coalesced ? handler
+            : route.Length == CallLength.LongLived ? call => RunOrRefuseAsync(call, handler)
             : call => RunInTurnAsync(_brief, call, handler);
         return log?.Wrap(route, bounded) ?? bounded;
     }

@@ -194,11 +194,10 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
 
         foreach (var method in ServiceDescriptors.All.SelectMany(static file => file.Services).SelectMany(static service => service.Methods))
         {
-            var (service, name, type) = (method.Service.FullName, method.Name, CallForwarder.TypeOf(method));
-            var route = Rpcs.Of(service, name);
+            var (route, type) = (Rpcs.Of(method.Service.FullName, method.Name), CallForwarder.TypeOf(method));
             if (!table.Has(route))
             {
-                var forward = passage.HandlerOf(service, name, type, CallForwarder.IsRead(name));
+                var forward = passage.HandlerOf(route, type);
                 table.Add(route, type, _space.IsWhole ? forward : NamespacedMethods.ForwardOrRefuse(route, forward));
             }
         }

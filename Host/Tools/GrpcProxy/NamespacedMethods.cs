@@ -19,12 +19,9 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space, N
     private const string Lock = "v3lockpb.Lock";
     private const string Election = "v3electionpb.Election";
 
-    /// <summary>What ordinary clients need, and neither reveals nor changes any key.</summary>
-    private static readonly Route[] Harmless = [Rpcs.Authenticate, Rpcs.AuthStatus, Rpcs.LeaseGrant, Rpcs.Status, Rpcs.HealthCheck, Rpcs.HealthList];
-
     /// <summary>The handler for a method that nothing confines.</summary>
-    public static GrpcHandler ForwardOrRefuse(Route route, GrpcHandler forward)
-        => Harmless.Contains(route) ? forward : _ => throw Refusal(route.Method);
+    public static GrpcHandler ForwardOrRefuse(RpcRoute route, GrpcHandler forward)
+        => route.IsHarmless ? forward : _ => throw Refusal(route.Method);
 
     public void Register(GrpcMethodTable table)
     {

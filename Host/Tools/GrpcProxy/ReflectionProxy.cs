@@ -10,7 +10,7 @@ internal static class ReflectionProxy
 {
     public static void Register(GrpcMethodTable table, Upstream upstream)
     {
-        foreach (var route in (Route[])[Rpcs.Reflection, Rpcs.ReflectionAlpha])
+        foreach (var route in (RpcRoute[])[Rpcs.Reflection, Rpcs.ReflectionAlpha])
         {
             var method = RawMethod.Of(route.Service, route.Method);
             table.Add(route, GrpcMethodType.BidiStream, async call =>

@@ -34,5 +34,6 @@ internal static class OpenRoutes
         this GrpcMethodTable table, string service, string method, MessageParser<TRequest> parser, Func<GrpcRequestStream<TRequest>, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> => table.ClientStream(Rpc(service, method), parser, handler);
 
-    private static Route Rpc(string service, string method) => new($"/{service}/{method}", Requirement.Nothing);
+    private static RpcRoute Rpc(string service, string method)
+        => Rpcs.Hash with { Path = $"/{service}/{method}", Requires = Requirement.Nothing };
 }

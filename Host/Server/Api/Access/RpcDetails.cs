@@ -24,11 +24,12 @@ internal static class RpcDetails
     private const int UrlBytesMax = 4096;
 
     /// <summary>For the requests that their handlers release. The others are decoded afterwards, and only if they are recorded.</summary>
-    public static void AddRequest(AuditRecord record, GrpcCall call)
+    public static void AddRequest(AuditRecord record, RpcRoute route, GrpcCall call)
     {
+        var hasLongUrls = (route == Rpcs.MemberAdd || route == Rpcs.MemberUpdate) && call.Request.Length > UrlBytesMax;
         try
         {
-            if (call.Method.HasOneRequest && ParserOf(call) is { } parser)
+            if (call.Method.HasOneRequest && route.Audited is { } parser && !hasLongUrls)
             {
                 Add(record, parser.WithDiscardUnknownFields(true).ParseFrom(call.Request));
             }
@@ -125,40 +126,6 @@ internal static class RpcDetails
             default: break;
         }
     }
-
-    private static MessageParser? ParserOf(GrpcCall call) => call.Method.Name switch
-    {
-        nameof(Rpcs.RangeStream) => Etcd.RangeRequest.Parser,
-        nameof(Rpcs.Compact) => Etcd.CompactionRequest.Parser,
-        nameof(Rpcs.LeaseGrant) => Etcd.LeaseGrantRequest.Parser,
-        nameof(Rpcs.LeaseRevoke) => Etcd.LeaseRevokeRequest.Parser,
-        nameof(Rpcs.MemberAdd) when call.Request.Length <= UrlBytesMax => Etcd.MemberAddRequest.Parser,
-        nameof(Rpcs.MemberUpdate) when call.Request.Length <= UrlBytesMax => Etcd.MemberUpdateRequest.Parser,
-        nameof(Rpcs.MemberRemove) => Etcd.MemberRemoveRequest.Parser,
-        nameof(Rpcs.MemberPromote) => Etcd.MemberPromoteRequest.Parser,
-        nameof(Rpcs.Alarm) => Etcd.AlarmRequest.Parser,
-        nameof(Rpcs.Downgrade) => Etcd.DowngradeRequest.Parser,
-        nameof(Rpcs.MoveLeader) => Etcd.MoveLeaderRequest.Parser,
-        nameof(Rpcs.Authenticate) => Etcd.AuthenticateRequest.Parser,
-        nameof(Rpcs.UserAdd) => Etcd.AuthUserAddRequest.Parser,
-        nameof(Rpcs.UserDelete) => Etcd.AuthUserDeleteRequest.Parser,
-        nameof(Rpcs.UserChangePassword) => Etcd.AuthUserChangePasswordRequest.Parser,
-        nameof(Rpcs.UserGrantRole) => Etcd.AuthUserGrantRoleRequest.Parser,
-        nameof(Rpcs.UserRevokeRole) => Etcd.AuthUserRevokeRoleRequest.Parser,
-        nameof(Rpcs.RoleAdd) => Etcd.AuthRoleAddRequest.Parser,
-        nameof(Rpcs.RoleDelete) => Etcd.AuthRoleDeleteRequest.Parser,
-        nameof(Rpcs.RoleGrantPermission) => Etcd.AuthRoleGrantPermissionRequest.Parser,
-        nameof(Rpcs.RoleRevokePermission) => Etcd.AuthRoleRevokePermissionRequest.Parser,
-        nameof(Rpcs.QuotaSet) => QuotaSetRequest.Parser,
-        nameof(Rpcs.QuotaDelete) => QuotaDeleteRequest.Parser,
-        nameof(Rpcs.Lock) => Locks.LockRequest.Parser,
-        nameof(Rpcs.Unlock) => Locks.UnlockRequest.Parser,
-        nameof(Rpcs.Campaign) => Election.CampaignRequest.Parser,
-        nameof(Rpcs.Proclaim) => Election.ProclaimRequest.Parser,
-        nameof(Rpcs.Resign) => Election.ResignRequest.Parser,
-        nameof(Rpcs.Leader) or nameof(Rpcs.Observe) => Election.LeaderRequest.Parser,
-        _ => null,
-    };
 
     private static void Add(AuditRecord record, IMessage message)
     {

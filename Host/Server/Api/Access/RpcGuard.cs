@@ -16,7 +16,7 @@ namespace ActorEtcd.Host.Server.Api.Access;
 /// <summary>Enforces what each RPC of a member requires, and records it. With auth and the audit log off, that is a few field reads.</summary>
 internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail) : IGrpcGuard
 {
-    public GrpcHandler Wrap(Route route, GrpcHandler handler) => Record(route, call =>
+    public GrpcHandler Wrap(RpcRoute route, GrpcHandler handler) => Record(route, call =>
     {
         if (node.Auth.IsEnabled && call.Account is { User: null } account
             && node.TenantOf(CallCredentials.IdentityOf(call)) is var user
@@ -31,7 +31,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
     });
 
     /// <summary>Wraps a handler so that its calls are recorded. It checks nothing.</summary>
-    public GrpcHandler Record(Route route, GrpcHandler handler)
+    public GrpcHandler Record(RpcRoute route, GrpcHandler handler)
     {
         if (!trail.Covers(route.Auditing))
         {
@@ -52,7 +52,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
         }
     }
 
-    private static bool OnlyListsAlarms(Route route, GrpcCall call)
+    private static bool OnlyListsAlarms(RpcRoute route, GrpcCall call)
     {
         try
         {
@@ -71,7 +71,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
             || requirement is Requirement.Nothing or Requirement.WatchPermission
             || (requirement == Requirement.Permission && CallCredentials.IdentityOf(call) is not (null, null));
 
-    private async ValueTask ServeAsync(Route route, GrpcHandler handler, GrpcCall call)
+    private async ValueTask ServeAsync(RpcRoute route, GrpcHandler handler, GrpcCall call)
     {
         // Decided once, because the first attempt releases the request's bytes.
         var isRead = OnlyListsAlarms(route, call);
@@ -92,7 +92,7 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
     }
 
     private async ValueTask CheckAndServeAsync(
-        Route route, GrpcHandler handler, GrpcCall call, bool isRead, bool skipsBarrier)
+        RpcRoute route, GrpcHandler handler, GrpcCall call, bool isRead, bool skipsBarrier)
     {
         var requirement = isRead ? route.ReadRequires!.Value : route.Requires;
 
@@ -148,13 +148,13 @@ internal sealed class RpcGuard(EtcdNode node, MemberGate gate, AuditTrail trail)
         _ => throw new UnreachableException($"an RPC of a member cannot require {requirement}"),
     };
 
-    private async ValueTask RecordAsync(Route route, string operation, GrpcHandler handler, GrpcCall call)
+    private async ValueTask RecordAsync(RpcRoute route, string operation, GrpcHandler handler, GrpcCall call)
     {
         // Both are taken first, because the call can delete the user and release the request.
         var record = call.Audit = new AuditRecord(operation, call.RemoteEndPoint) { User = CallUsers.Of(node, call) };
         var isRead = OnlyListsAlarms(route, call);
         var neededUser = node.Auth.IsEnabled && route.Requires != Requirement.Nothing;
-        RpcDetails.AddRequest(record, call);
+        RpcDetails.AddRequest(record, route, call);
         try
         {
             await handler(call);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Server.Api.Grpc;
 using Google.Protobuf.Reflection;
 
@@ -17,16 +18,12 @@ internal sealed class CallForwarder(Upstream upstream)
         _ => GrpcMethodType.BidiStream,
     };
 
-    public static bool IsRead(string name) => name is "LeaseTimeToLive" or "LeaseLeases" or "MemberList" or "Status" or "Hash" or "HashKV"
-        or "AuthStatus" or "UserGet" or "UserList" or "RoleGet" or "RoleList" or "Leader" or "Check" or "List" or "Authenticate";
-
-    /// <param name="mayRepeat">Whether a unary request is idempotent and may be retried on another server.</param>
-    public GrpcHandler HandlerOf(string service, string name, GrpcMethodType type, bool mayRepeat)
+    public GrpcHandler HandlerOf(RpcRoute route, GrpcMethodType type)
     {
-        var method = RawMethod.Of(service, name);
+        var method = RawMethod.Of(route.Service, route.Method);
         return type switch
         {
-            GrpcMethodType.Unary => call => UnaryAsync(call, method, mayRepeat),
+            GrpcMethodType.Unary => call => UnaryAsync(call, method, route.Repetition == Repetition.Idempotent),
             GrpcMethodType.ServerStream => call => ServerStreamAsync(call, method),
             _ => call => PumpAsync(call, method),
         };

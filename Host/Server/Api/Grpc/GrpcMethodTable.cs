@@ -41,7 +41,7 @@ internal sealed class GrpcMethodTable
     /// Any kind of method over raw payloads. With one request (<see cref="GrpcMethodType.Unary"/>,
     /// <see cref="GrpcMethodType.ServerStream"/>) the handler starts when <see cref="GrpcCall.Request"/> is there.
     /// </summary>
-    public GrpcMethodTable Add(Route route, GrpcMethodType type, GrpcHandler handler)
+    public GrpcMethodTable Add(RpcRoute route, GrpcMethodType type, GrpcHandler handler)
     {
         if (_frozen is not null)
         {
@@ -73,7 +73,7 @@ internal sealed class GrpcMethodTable
 
     /// <summary>Registers a unary method whose handler returns a message.</summary>
     public GrpcMethodTable Unary<TRequest, TResponse>(
-        Route route,
+        RpcRoute route,
         MessageParser<TRequest> parser,
         Func<TRequest, GrpcCall, ValueTask<TResponse>> handler)
         where TRequest : IMessage<TRequest>
@@ -96,19 +96,19 @@ internal sealed class GrpcMethodTable
 
     /// <summary>Registers a unary method whose handler responds through the call.</summary>
     public GrpcMethodTable Unary<TRequest>(
-        Route route, MessageParser<TRequest> parser, Func<TRequest, GrpcCall, ValueTask> handler)
+        RpcRoute route, MessageParser<TRequest> parser, Func<TRequest, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> =>
         Add(route, GrpcMethodType.Unary, call => handler(call.ParseRequest(parser), call));
 
     /// <summary>One request, many responses, written through the call.</summary>
     public GrpcMethodTable ServerStream<TRequest>(
-        Route route, MessageParser<TRequest> parser, Func<TRequest, GrpcCall, ValueTask> handler)
+        RpcRoute route, MessageParser<TRequest> parser, Func<TRequest, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> =>
         Add(route, GrpcMethodType.ServerStream, call => handler(call.ParseRequest(parser), call));
 
     /// <summary>Requests as they come, responses through the call.</summary>
     public GrpcMethodTable BidiStream<TRequest>(
-        Route route,
+        RpcRoute route,
         MessageParser<TRequest> parser,
         Func<GrpcRequestStream<TRequest>, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> =>
@@ -116,7 +116,7 @@ internal sealed class GrpcMethodTable
 
     /// <summary>Many requests, one response.</summary>
     public GrpcMethodTable ClientStream<TRequest>(
-        Route route,
+        RpcRoute route,
         MessageParser<TRequest> parser,
         Func<GrpcRequestStream<TRequest>, GrpcCall, ValueTask> handler)
         where TRequest : IMessage<TRequest> =>
@@ -129,7 +129,7 @@ internal sealed class GrpcMethodTable
     }
 
     /// <summary>Whether the method is already registered.</summary>
-    internal bool Has(Route route) => _methods.ContainsKey(route.Path);
+    internal bool Has(RpcRoute route) => _methods.ContainsKey(route.Path);
 
     internal ServerMethod? Find(string path) => _frozen!.TryGetValue(path, out ServerMethod? method) ? method : null;
 

@@ -6,5 +6,5 @@ namespace ActorEtcd.Host.Server.Api.Grpc;
 internal interface IGrpcGuard
 {
     /// <summary>Wraps a handler so that it serves only permitted calls.</summary>
-    GrpcHandler Wrap(Route route, GrpcHandler handler);
+    GrpcHandler Wrap(RpcRoute route, GrpcHandler handler);
 }

@@ -15,6 +15,6 @@ internal sealed class MemberListGuard(Version version, IGrpcGuard next) : IGrpcG
     private readonly bool _isOpen = version < Guarded
         && !GuardedPatches.Any(patch => patch.Minor == version.Minor && version >= patch);
 
-    public GrpcHandler Wrap(Route route, GrpcHandler handler)
+    public GrpcHandler Wrap(RpcRoute route, GrpcHandler handler)
         => next.Wrap(_isOpen && route == Rpcs.MemberList ? route with { Requires = Requirement.Nothing } : route, handler);
 }

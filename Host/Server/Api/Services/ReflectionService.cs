@@ -20,7 +20,7 @@ internal sealed class ReflectionService
     public static void Register(GrpcMethodTable table)
     {
         var service = new ReflectionService(table);
-        foreach (var route in (Route[])[Rpcs.Reflection, Rpcs.ReflectionAlpha])
+        foreach (var route in (RpcRoute[])[Rpcs.Reflection, Rpcs.ReflectionAlpha])
         {
             table.BidiStream(route, ServerReflectionRequest.Parser, service.RespondAsync);
         }

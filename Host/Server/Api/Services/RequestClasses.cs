@@ -13,18 +13,7 @@ namespace ActorEtcd.Host.Server.Api.Services;
 /// <summary>The <see cref="RequestClass"/> of an RPC. This decodes the request, so a ready member skips it.</summary>
 internal static class RequestClasses
 {
-    private static readonly Route[] Growing = [Rpcs.Put, Rpcs.LeaseGrant, Rpcs.Lock, Rpcs.Campaign, Rpcs.Proclaim];
-
-    private static readonly Route[] Reading = [Rpcs.LeaseTimeToLive, Rpcs.Leader, Rpcs.Alarm];
-
-    // As in etcd, users and roles are read through the log.
-    private static readonly Route[] Writing =
-    [
-        Rpcs.DeleteRange, Rpcs.Unlock, Rpcs.Resign,
-        Rpcs.Authenticate, Rpcs.AuthStatus, Rpcs.UserGet, Rpcs.UserList, Rpcs.RoleGet, Rpcs.RoleList,
-    ];
-
-    public static RequestClass Of(Route route, GrpcCall call)
+    public static RequestClass Of(RpcRoute route, GrpcCall call)
     {
         try
         {
@@ -32,10 +21,7 @@ internal static class RequestClasses
             return isRange ? ReadIf(!KvCodec.ReadRange(call.Request.ToArray()).Serializable)
                 : route == Rpcs.Txn ? Of(KvService.DecodeTxn(call))
                 : route == Rpcs.MemberList ? ReadIf(GrpcCall.Parse(MemberListRequest.Parser, call.Request).Linearizable)
-                : Growing.Contains(route) ? RequestClass.Growth
-                : Reading.Contains(route) ? RequestClass.Read
-                : Writing.Contains(route) || route.NeedsCurrentUsers ? RequestClass.Write
-                : RequestClass.Local;
+                : route.Class;
         }
         catch (MalformedMessageException)
         {

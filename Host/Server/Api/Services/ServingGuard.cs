@@ -21,14 +21,6 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(70);
     private static readonly TimeSpan GoWaitMax = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Another client's watch gets its events later, and its membership change a precise refusal.</summary>
-    private static readonly Route[] BetterElsewhere =
-        [Rpcs.Watch, Rpcs.MemberAdd, Rpcs.MemberRemove, Rpcs.MemberUpdate, Rpcs.MemberPromote];
-
-    /// <summary>What would keep an unknown client at a full member that no longer follows the leader.</summary>
-    private static readonly Route[] StaleWhenFull =
-        [Rpcs.Watch, Rpcs.Range, Rpcs.RangeStream, Rpcs.Txn, Rpcs.LeaseKeepAlive];
-
     private int _movableWatches;
     private long _watchMovedAt;
 
@@ -42,7 +34,7 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         || (Volatile.Read(ref _watchMovedAt) is not 0 and var movedAt
             && Time.GetElapsedTime(movedAt) < node.Settings.Raft.HealthPeriod);
 
-    public GrpcHandler Wrap(Route route, GrpcHandler handler)
+    public GrpcHandler Wrap(RpcRoute route, GrpcHandler handler)
     {
         var guarded = next.Wrap(route, handler);
         var serve = route == Rpcs.Watch
@@ -112,9 +104,9 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private bool HasNewerToken(GrpcCall call)
         => node.Auth.IsEnabled && CallCredentials.IdentityOf(call).Token is { } token && node.IsBehind(token);
 
-    private bool PrefersCurrentMember(Route route, GrpcCall call) => FailsOver(call)
-        ? BetterElsewhere.Contains(route) || HasNewerToken(call)
-        : !IsKnownClient(call) && StaleWhenFull.Contains(route);
+    private bool PrefersCurrentMember(RpcRoute route, GrpcCall call) => FailsOver(call)
+        ? route.IsBetterElsewhere || HasNewerToken(call)
+        : !IsKnownClient(call) && route.IsStaleWhenFull;
 
     /// <returns>The status that must end the call; null if it goes on.</returns>
     private GrpcStatus? Refuse(ServingVerdict verdict, GrpcCall call, bool isUnprocessed) => verdict.Serves ? null
@@ -129,7 +121,7 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         return EtcdErrors.Stopped;
     }
 
-    private async ValueTask AdmitAsync(Route route, GrpcHandler handler, GrpcCall call)
+    private async ValueTask AdmitAsync(RpcRoute route, GrpcHandler handler, GrpcCall call)
     {
         var failsOver = FailsOver(call);
         var request = RequestClasses.Of(route, call);

@@ -24,8 +24,9 @@ public sealed class GuardSpec : IDisposable
     private const string Root = "root-token";
     private const string User = "user-token";
 
-    private static readonly Route Conditional = new("/s/M", Requirement.Root) { WritesConditionally = true };
-    private static readonly Route Current = new("/s/M", Requirement.Root) { NeedsCurrentUsers = true };
+    private static readonly RpcRoute ForRoot = Rpcs.Hash with { Path = "/s/M" };
+    private static readonly RpcRoute Conditional = ForRoot with { WritesConditionally = true };
+    private static readonly RpcRoute Current = ForRoot with { NeedsCurrentUsers = true };
 
     private readonly LogWriter _log = new(Stream.Null, LogSeverity.Info, json: true, TimeProvider.System);
 
@@ -166,7 +167,7 @@ public sealed class GuardSpec : IDisposable
 
         await SendAsync(HttpRoutes.Health, caller: null, "GET");
         await SendAsync(new("/early", Requirement.Delegated) { RespondsEarly = true }, caller: null, "GET");
-        Route[] guarded = [Rpcs.Put, Conditional, new("/s/M", Requirement.Root) { RespondsEarly = true }];
+        RpcRoute[] guarded = [Rpcs.Put, Conditional, ForRoot with { RespondsEarly = true }];
         Task[] strangers = [.. guarded.Select(route => CallAsync(route, caller: null))];
         Task[] allowed = [CallAsync(Rpcs.AuthStatus, caller: null), CallAsync(Conditional, Root)];
         Assert.Equal(2, _served.Count);
@@ -275,14 +276,14 @@ public sealed class GuardSpec : IDisposable
         Assert.Equal("u", account.User?.Name);
     }
 
-    private async Task<bool> IsServedAsync(bool isRpc, Route route, string? caller)
+    private async Task<bool> IsServedAsync(bool isRpc, RpcRoute route, string? caller)
     {
         var failure = await Record.ExceptionAsync(() => isRpc ? CallAsync(route, caller) : SendAsync(route, caller));
         Assert.True(failure is null or EtcdException or GrpcStatusException, $"{failure}");
         return _served.Count > 0;
     }
 
-    private async Task CallAsync(Route route, string? caller, ClientAccount? account = null)
+    private async Task CallAsync(RpcRoute route, string? caller, ClientAccount? account = null)
     {
         var guard = new RpcGuard(_member.Node, new MemberGate(_member.Node, _declared), Trail);
         var request = MemoryRequest.Of(caller);

@@ -49,6 +49,21 @@ public sealed partial class RouteAccessSpec(GuardedMember member, JwtMember jwtM
             .Select(static method => $"/{method.Service.FullName}/{method.Name}").Order(StringComparer.Ordinal),
         Rpcs.All.Select(static route => route.Path).Order(StringComparer.Ordinal));
 
+    [Fact]
+    public void Audited_request_is_decoded_as_the_type_that_its_method_takes() => Assert.All(
+        from service in ServiceDescriptors.All.SelectMany(static file => file.Services)
+        from method in service.Methods
+        let parser = Rpcs.Of(service.FullName, method.Name).Audited
+        where parser is not null
+        select (Taken: method.InputType, Decoded: parser.ParseFrom(Array.Empty<byte>()).Descriptor),
+        static types => Assert.Equal(types.Taken.FullName, types.Decoded.FullName));
+
+    [Fact]
+    public void Call_that_may_write_is_never_repeated() => Assert.DoesNotContain(
+        Rpcs.All,
+        static route => route.Repetition == Repetition.Idempotent
+            && route.Auditing is Auditing.Writes or Auditing.Administration);
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -28,6 +28,6 @@ public sealed class MemberListGuardSpec
 
     private sealed class GuardOfAll : IGrpcGuard
     {
-        public GrpcHandler Wrap(Route route, GrpcHandler handler) => route.Requires == Requirement.Nothing ? handler : Guarded;
+        public GrpcHandler Wrap(RpcRoute route, GrpcHandler handler) => route.Requires == Requirement.Nothing ? handler : Guarded;
     }
 }

@@ -209,7 +209,7 @@ public sealed class ServingGuardSpec
     private static ValueTask HandleAsync(GrpcCall call) => throw new GrpcStatusException(StatusCode.Aborted, Handled);
 
     private static async Task<string?> MessageAsync(
-        GrpcTestClient client, Route route, params (string, string)[] headers)
+        GrpcTestClient client, RpcRoute route, params (string, string)[] headers)
     {
         try
         {
@@ -227,7 +227,7 @@ public sealed class ServingGuardSpec
         await Task.Delay(Timeout.Infinite, call.CancellationToken);
     };
 
-    private Task<GrpcTestServer> StartAsync(Route route, GrpcHandler handler, LeaderRequirement? leader = null)
+    private Task<GrpcTestServer> StartAsync(RpcRoute route, GrpcHandler handler, LeaderRequirement? leader = null)
     {
         var grpc = new GrpcOptions { Leader = leader };
         var type = route == Rpcs.Watch ? GrpcMethodType.BidiStream : GrpcMethodType.Unary;
@@ -238,7 +238,7 @@ public sealed class ServingGuardSpec
             router => new JsonGateway(methods, grpc, "3.7.0", NullLoggerFactory.Instance).Map(router));
     }
 
-    private async Task<List<string?>> CallAsync(Route route, GrpcHandler? handler = null, string? token = null)
+    private async Task<List<string?>> CallAsync(RpcRoute route, GrpcHandler? handler = null, string? token = null)
     {
         await using var server = await StartAsync(route, handler ?? HandleAsync);
         using var client = new GrpcTestClient(server.EndPoint);
@@ -254,6 +254,6 @@ public sealed class ServingGuardSpec
 
     private sealed class NoGuard : IGrpcGuard
     {
-        public GrpcHandler Wrap(Route route, GrpcHandler handler) => handler;
+        public GrpcHandler Wrap(RpcRoute route, GrpcHandler handler) => handler;
     }
 }
