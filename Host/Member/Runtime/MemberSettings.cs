@@ -17,6 +17,8 @@ namespace ActorEtcd.Host.Member.Runtime;
 /// </summary>
 internal sealed record MemberSettings
 {
+    public const long SnapshotCountDefault = 10_000;
+
     /// <summary>Identity, directories and the initial cluster.</summary>
     public required StartupSettings Startup { get; init; }
 
@@ -44,7 +46,8 @@ internal sealed record MemberSettings
 
     public required bool AutoPromoteLearners { get; init; }
 
-    public required long SnapshotCount { get; init; }
+    /// <summary>As in etcd, 0 means the default.</summary>
+    public required long SnapshotCount { get; init => field = value > 0 ? value : SnapshotCountDefault; }
 
     public required int SnapshotsMax { get; init; }
 

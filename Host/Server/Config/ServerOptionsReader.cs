@@ -17,7 +17,7 @@ namespace ActorEtcd.Host.Config;
 public static class ServerOptionsReader
 {
     // The default, used when the flag is 0.
-    private const long SnapshotCountDefault = 10_000;
+    private const long SnapshotCountDefault = Member.Runtime.MemberSettings.SnapshotCountDefault;
     private const int CatchUpEntriesDefault = 5_000;
     private const long QuotaBytesDefault = 2L * 1024 * 1024 * 1024;
     private static readonly TimeSpan WarningRequestDefault = TimeSpan.FromMilliseconds(300);

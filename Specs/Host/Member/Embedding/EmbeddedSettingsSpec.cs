@@ -82,6 +82,13 @@ public sealed class EmbeddedSettingsSpec : IDisposable
         });
     }
 
+    [Fact]
+    public void Snapshot_count_of_zero_is_the_default_as_a_flag_and_as_an_option()
+    {
+        Assert.Equal(OfFlags("name=default"), OfFlags("snapshot-count=0"));
+        Assert.Equal(OfFlags("name=default"), OfOptions(static options => options.SnapshotCount = 0));
+    }
+
     [Theory]
     [InlineData("auto-compaction-retention=0", false)]
     [InlineData("auto-compaction-retention=1h", true)]
