@@ -13,13 +13,13 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 /// <summary>The users and roles that <c>--auth-file</c> declares, validated as a whole.</summary>
 internal sealed class AuthFile
 {
-    private readonly Dictionary<string, PasswordFile> _passwordFiles = [];
+    private readonly Dictionary<string, PasswordFile> _passwordFiles;
     private readonly (SecretFile File, string Directory) _source;
     private (string Text, AuthFile File) _latest;
 
-    private AuthFile(SecretFile source, string text, string directory)
+    private AuthFile(SecretFile source, string text, string directory, Dictionary<string, PasswordFile> opened)
     {
-        (_source, _latest) = ((source, directory), (text, this));
+        (_source, _latest, _passwordFiles) = ((source, directory), (text, this), opened);
         var document = JsonSerializer.Deserialize(text, AuthFileJson.Default.Document) ?? new(null, null);
         Prunes = document.Prune;
         Roles = [.. (document.Roles ?? []).Select(static role => RoleOf(role.Key, role.Value ?? []))];
@@ -34,6 +34,9 @@ internal sealed class AuthFile
     public IReadOnlyList<AuthRole> Roles { get; }
 
     public IReadOnlyList<DeclaredUser> Users { get; }
+
+    public IEnumerable<string> UsersWithPasswords
+        => Users.Where(static user => user.PasswordFile is not null).Select(static user => user.Name);
 
     /// <summary>Identifies what the file declares, apart from passwords, paths and order. It is stored.</summary>
     public Bytes Digest { get; }
@@ -50,7 +53,7 @@ internal sealed class AuthFile
         try
         {
             var source = new SecretFile(path);
-            var file = new AuthFile(source, source.ReadText(), Path.GetDirectoryName(path) ?? "");
+            var file = new AuthFile(source, source.ReadText(), Path.GetDirectoryName(path) ?? "", opened: []);
 
             // A pipe can be read only now.
             _ = file.ReadPasswords();
@@ -76,14 +79,16 @@ internal sealed class AuthFile
         return (passwords, [.. _passwordFiles.Values.Select(static file => file.Problem).OfType<string>()]);
     }
 
-    /// <summary>What the member would declare after a restart. While the file is unusable, its last edit.</summary>
-    public FileOnDisk ReadAgain()
+    /// <summary>The file as it is now. While it is unusable, its last valid edit.</summary>
+    public AuthFile ReadAgain()
     {
         if (_source.File.ReadText() is var text && text != _latest.Text)
         {
             try
             {
-                _latest = (text, new AuthFile(_source.File, text, _source.Directory));
+                // A pipe cannot be read again.
+                var pipes = _latest.File._passwordFiles.Where(static one => one.Value.IsPipe).ToDictionary();
+                _latest = (text, new AuthFile(_source.File, text, _source.Directory, pipes));
             }
             catch (Exception failure) when (IsInvalid(failure))
             {
@@ -91,11 +96,7 @@ internal sealed class AuthFile
             }
         }
 
-        // Opening a pipe again would wait for a writer.
-        var readsPasswords = _latest.File.Digest != Digest && !_passwordFiles.Values.Any(static one => one.IsPipe);
-        var known = Users.Where(static user => user.PasswordFile is not null).Select(static user => user.Name);
-        return new(
-            _latest.File.Digest, readsPasswords ? _latest.File.ReadPasswords().Passwords.RemoveRange(known) : []);
+        return _latest.File;
     }
 
     private static bool IsInvalid(Exception failure)
@@ -175,10 +176,6 @@ internal sealed class AuthFile
 
     internal sealed record Grant(string? Access, string? Key, string? Prefix);
 }
-
-/// <summary>An auth file as it is now, which may differ from the one with which the member started.</summary>
-/// <param name="AddedPasswords">Those of the users who had no password file at the start.</param>
-internal sealed record FileOnDisk(Bytes Digest, ImmutableDictionary<string, string> AddedPasswords);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

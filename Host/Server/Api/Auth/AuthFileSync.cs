@@ -15,11 +15,17 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 /// </summary>
 internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt bcrypt, ILogger logger)
 {
+    /// <summary>
+    /// The refreshes after its start in which a member still applies a file that becomes current. The others may not
+    /// have recorded their part of a rollback yet.
+    /// </summary>
+    public const int RollbackChecks = 3;
+
     private bool _isRegistered;
     private bool _wantsRecord;
     private bool _wasOrphaned;
-    private bool _awaitsRollback;
-    private FileOnDisk _recorded = new(file.Digest, []);
+    private int _rollbackChecks;
+    private Bytes _recorded = file.Digest;
     private string[] _problems = [];
 
     /// <summary>Whether the record has a newer version of this member's file, or of one of its passwords.</summary>
@@ -28,8 +34,8 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         get
         {
             var record = DeclarationRecord.Decode(cluster.Auth.Declarations.Memory);
-            return file.Users.Where(static user => user.PasswordFile is not null)
-                .Select(user => record.Passwords.GetValueOrDefault(user.Name, DeclarationHistory.Empty))
+            return file.UsersWithPasswords
+                .Select(user => record.Passwords.GetValueOrDefault(user, DeclarationHistory.Empty))
                 .Append(record.File)
                 .Any(history => history.IsSupersededAt(cluster.Self));
         }
@@ -56,7 +62,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         }
 
         Report(problems);
-        await ApplyAsync(passwords);
+        _rollbackChecks = await RunAsync(DeclarationStep.Start, file.Digest, passwords) ? 0 : RollbackChecks;
 
         // This comes last, so that the first client finds its user complete. Every file asks for it, so a superseded
         // one may do it too.
@@ -75,44 +81,43 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
     /// </summary>
     public async Task RefreshAsync()
     {
-        var applied = file.AppliedPasswords!;
-        var (passwords, problems) = file.ReadPasswords();
+        // The paths are those of the edit too: one that it has dropped may get another user's password.
+        var (applied, edit) = (file.AppliedPasswords!, file.ReadAgain());
+        var (passwords, problems) = edit.ReadPasswords();
         Report(problems);
-        var changed = passwords.Except(applied).ToImmutableDictionary();
-        var onDisk = file.ReadAgain();
-        if (!_isRegistered && await MayRegisterAsync(applied, hasChange: !changed.IsEmpty))
+        var pending = passwords.Keys.Except(file.UsersWithPasswords).ToArray();
+        if (!_isRegistered && await MayRegisterAsync(applied, passwords.RemoveRange(pending).Except(applied).Any()))
         {
             await cluster.LinearizeAsync();
-            await RunAsync(DeclarationStep.Register, onDisk.Digest, applied.SetItems(onDisk.AddedPasswords));
-            _recorded = _isRegistered ? onDisk : _recorded;
+            await RunAsync(DeclarationStep.Register, edit.Digest, applied);
         }
 
-        onDisk = _isRegistered ? onDisk : _recorded;
-        changed = changed.SetItems(onDisk.AddedPasswords.Except(_recorded.AddedPasswords));
-        var isEdited = onDisk.Digest != _recorded.Digest;
-        if (isEdited || !changed.IsEmpty)
+        // Without a record, what only waits for a restart is of no concern.
+        var onDisk = _isRegistered ? edit.Digest : file.Digest;
+        passwords = _isRegistered ? passwords : passwords.RemoveRange(pending);
+        var changed = passwords.Except(applied).ToImmutableDictionary();
+        if (onDisk != _recorded || !changed.IsEmpty)
         {
             await cluster.LinearizeAsync();
-            await RunAsync(DeclarationStep.Reload, onDisk.Digest, changed);
-            (file.AppliedPasswords, _recorded) = (passwords, onDisk);
-            if (isEdited)
+            await RunAsync(DeclarationStep.Reload, onDisk, changed);
+            if (onDisk != _recorded)
             {
                 Log("the file was edited; a member applies it at its next start");
             }
+
+            (file.AppliedPasswords, _recorded) = (applied.SetItems(changed), onDisk);
         }
 
-        if (_awaitsRollback && onDisk.Digest == file.Digest && Files.IsCurrentAt(cluster.Self))
+        if (_rollbackChecks > 0 && onDisk == file.Digest && Files.IsCurrentAt(cluster.Self))
         {
             await cluster.LinearizeAsync();
-            await ApplyAsync(passwords);
+            await RunAsync(DeclarationStep.Start, onDisk, passwords);
+            _rollbackChecks = 0;
         }
 
+        _rollbackChecks = Math.Max(0, _rollbackChecks - 1);
         WarnIfOrphaned();
     }
-
-    // The member that completes a rollback may be one that does not restart.
-    private async Task ApplyAsync(ImmutableDictionary<string, string> passwords)
-        => _awaitsRollback = !await RunAsync(DeclarationStep.Start, file.Digest, passwords);
 
     // A rollback that removes the only member with the new file restarts no other one.
     private void WarnIfOrphaned()

@@ -30,50 +30,33 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
     /// <summary>Records that the member has one of the versions.</summary>
     public DeclarationHistory With(MemberId member, DeclaredVersion known, bool supersedes)
     {
-        var position = Versions.IndexOf(known);
-        var goesBack = position > 0 && IsCurrentAt(member);
-        var held = known with
-        {
-            Members = known.Members.Add(member),
-            Returned = goesBack ? known.Returned.Add(member) : known.Returned,
-        };
+        var isChange = Knows(member) && !known.Members.Contains(member);
+        var held = known with { Members = known.Members.Add(member) };
         var next = new DeclarationHistory(
-            [.. Versions.Select(one => one == known ? held : one.Among(one.Members.Remove(member)))]);
-        return supersedes && position > 0 && next.IsWantedBack(held) ? next.WithCurrent(held) : next;
+            [.. Versions.Select(one => one == known ? held : one with { Members = one.Members.Remove(member) })]);
+        var hasMajority = 2 * held.Members.Count > next.Versions.Sum(static version => version.Members.Count);
+
+        // Members that a rollout has not reached yet are a majority too, but their restart is no change.
+        var rollsBack = supersedes && hasMajority && (isChange || next.IsOrphaned);
+        return rollsBack ? new(next.Versions.Remove(held).Insert(0, held)) : next;
     }
 
     /// <summary>Records that the member has a new version. The first version is always the current one.</summary>
     public DeclarationHistory WithNew(MemberId member, Bytes fingerprint, bool supersedes)
     {
-        var added = new DeclaredVersion(fingerprint, [], []);
-        var next = supersedes || Versions.IsEmpty ? WithCurrent(added) : new(Versions.Insert(1, added));
-        return next.With(member, next.Find(fingerprint)!, supersedes: false);
+        var added = new DeclaredVersion(fingerprint, []);
+        var position = supersedes || Versions.IsEmpty ? 0 : 1;
+        return new DeclarationHistory(Versions.Insert(position, added)).With(member, added, supersedes: false);
     }
 
     /// <summary>Forgets removed members, and then the oldest versions that no member has.</summary>
     public DeclarationHistory Trimmed(IEnumerable<MemberId> members, int versionsKept) => new(
     [
-        .. Versions.Select(version => version.Among(members))
+        .. Versions.Select(version => version with { Members = version.Members.Intersect(members) })
             .Where((version, age) => age < versionsKept || !version.Members.IsEmpty),
     ]);
-
-    // Members that a rollout has not reached yet can be a majority too, but they never had the current version.
-    private bool IsWantedBack(DeclaredVersion earlier)
-    {
-        var supporters = IsOrphaned ? earlier.Members : earlier.Returned;
-        return 2 * supporters.Count > Versions.Sum(static version => version.Members.Count);
-    }
-
-    private DeclarationHistory WithCurrent(DeclaredVersion current) => new(
-        [.. Versions.Remove(current).Prepend(current).Select(static version => version with { Returned = [] })]);
 }
 
 /// <param name="Fingerprint">The digest of an auth file, or the bcrypt hash of a password.</param>
 /// <param name="Members">Those that had this version last.</param>
-/// <param name="Returned">Those of them that had the current version just before.</param>
-internal sealed record DeclaredVersion(
-    Bytes Fingerprint, ImmutableSortedSet<MemberId> Members, ImmutableSortedSet<MemberId> Returned)
-{
-    public DeclaredVersion Among(IEnumerable<MemberId> members)
-        => new(Fingerprint, Members.Intersect(members), Returned.Intersect(members));
-}
+internal sealed record DeclaredVersion(Bytes Fingerprint, ImmutableSortedSet<MemberId> Members);

@@ -39,7 +39,8 @@ internal sealed class DeclarationPlanner(
         if (!record.File.IsCurrentAt(self) && step != DeclarationStep.Register)
         {
             warnings.Add("the cluster has recorded a newer --auth-file, so this member applies only changed passwords; "
-                + "give it the current file. To roll back, give most members the earlier file and restart one");
+                + "give it the current file. To roll back, give most members the earlier file and restart one; "
+                + "if this warning stays, add an empty role, which makes it a new file");
         }
 
         if (isCurrent && step == DeclarationStep.Start)
@@ -91,15 +92,16 @@ internal sealed class DeclarationPlanner(
     {
         var isUnrecorded = step != DeclarationStep.Reload && record.File.Find(file.Digest) is null;
         var isEdited = record.File.Find(onDisk)?.Members.Contains(self) != true;
-        record = record with
+        var files = step == DeclarationStep.Register ? With(record.File, file.Digest, supersedes: false) : record.File;
+        var supersedes = step switch
         {
-            File = step switch
-            {
-                DeclarationStep.Start => With(record.File, onDisk, supersedes: true),
-                DeclarationStep.Reload => With(record.File, onDisk, supersedes: isEdited),
-                _ => With(With(record.File, file.Digest, supersedes: false), onDisk, supersedes: false),
-            },
+            DeclarationStep.Start => true,
+            DeclarationStep.Reload => isEdited,
+
+            // An edit that waits for a restart is newer than the member's own file, but maybe not than another's.
+            _ => files.IsCurrentAt(self),
         };
+        record = record with { File = With(files, onDisk, supersedes) };
         return isUnrecorded || IsCurrent(record) ? WithNames(record) : record;
 
         DeclarationHistory With(DeclarationHistory history, Bytes digest, bool supersedes)
@@ -145,7 +147,8 @@ internal sealed class DeclarationPlanner(
             else if (!record.Passwords[user.Name].IsCurrentAt(self))
             {
                 warnings.Add($"the cluster has applied a newer password of the user {user.Name}, which stays; "
-                    + "put that into this member's password file. To roll back, give most members the earlier one");
+                    + "put that into this member's password file. To roll back, give most members the earlier one; "
+                    + "if that does not help, use a new password");
             }
             else if (await HashAsync(user.Name, auth) is var hash && hash != user.PasswordHash)
             {

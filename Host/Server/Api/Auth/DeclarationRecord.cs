@@ -60,9 +60,7 @@ internal sealed record DeclarationRecord(
         => new(fields.String(1), new(fields.Messages(2, ReadVersion)));
 
     private static DeclaredVersion ReadVersion(ProtoFields fields)
-        => new(fields.Bytes(1), [.. fields.Messages(2, ReadMember)], [.. fields.Messages(3, ReadMember)]);
-
-    private static MemberId ReadMember(ProtoFields fields) => new(fields.UInt64(1));
+        => new(fields.Bytes(1), [.. fields.Messages(2, static member => new MemberId(member.UInt64(1)))]);
 
     private static void Write(ProtoBuffer writer, KeyValuePair<string, DeclarationHistory> password)
     {
@@ -73,9 +71,6 @@ internal sealed record DeclarationRecord(
     private static void Write(ProtoBuffer writer, DeclaredVersion version)
     {
         writer.Bytes(1, version.Fingerprint.Span);
-        writer.Messages(2, version.Members, Write);
-        writer.Messages(3, version.Returned, Write);
+        writer.Messages(2, version.Members, static (nested, member) => nested.UInt64(1, member.Value));
     }
-
-    private static void Write(ProtoBuffer writer, MemberId member) => writer.UInt64(1, member.Value);
 }

@@ -185,8 +185,9 @@ internal sealed class AccessHistory(string directory, int seed)
         var before = _cluster.Auth;
         host.Sync = await _cluster.StartAsync(host.Id, path);
         _cluster.Interference = null;
-        host.AwaitsRollback = _model.IsStale(FileOf(host));
-        StaleStarts += host.AwaitsRollback ? 1 : 0;
+        var isStale = _model.IsStale(FileOf(host));
+        host.RollbackChecks = isStale ? AuthFileSync.RollbackChecks : 0;
+        StaleStarts += isStale ? 1 : 0;
         var passwords = host.LoadChanged();
         _trace.Add($"{host.Id} starts with {host.File.Json} and {string.Join(' ', passwords)}");
         _model = _model.Apply(FileOf(host), host.File, passwords, isStart: true);
@@ -206,9 +207,9 @@ internal sealed class AccessHistory(string directory, int seed)
                 _model = _model.Apply(FileOf(host), host.File, changed, isStart: false);
             }
 
-            if (host.AwaitsRollback && _model.IsCurrent(FileOf(host)))
+            if (host.RollbackChecks-- > 0 && _model.IsCurrent(FileOf(host)))
             {
-                host.AwaitsRollback = false;
+                host.RollbackChecks = 0;
                 _model = _model.Apply(FileOf(host), host.File, host.Loaded, isStart: true);
             }
         }
@@ -356,8 +357,8 @@ internal sealed class AccessHistory(string directory, int seed)
         /// <summary>What the running process has read from them.</summary>
         public Dictionary<string, string> Loaded { get; } = [];
 
-        /// <summary>Whether the member started with a superseded file, and has not applied it since.</summary>
-        public bool AwaitsRollback { get; set; }
+        /// <summary>The refreshes in which the member may still apply the file of its start.</summary>
+        public int RollbackChecks { get; set; }
 
         /// <summary>Null while the member is down.</summary>
         public AuthFileSync? Sync { get; set; }

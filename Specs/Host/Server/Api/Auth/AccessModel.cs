@@ -136,31 +136,22 @@ internal sealed record AccessModel
 
         public ImmutableDictionary<ulong, string> Last { get; init; } = ImmutableDictionary<ulong, string>.Empty;
 
-        /// <summary>The members that went from the current version to the one that they have.</summary>
-        public ImmutableHashSet<ulong> Returned { get; init; } = [];
+        public bool IsStale(Offer offer) => offer.Value != Current && Seen.Contains(offer.Value) && !IsRollback(offer);
 
-        public bool IsStale(Offer offer)
-            => offer.Value != Current && Seen.Contains(offer.Value) && !Note(offer).IsWantedBack(offer);
+        public History Take(Offer offer) => Note(offer) with { Current = offer.Value };
 
-        public History Take(Offer offer)
-            => offer.Value == Current ? Note(offer) : Note(offer) with { Current = offer.Value, Returned = [] };
-
-        public History Note(Offer offer) => Last.GetValueOrDefault(offer.Member) == offer.Value ? this : this with
+        public History Note(Offer offer) => this with
         {
             Current = Current ?? offer.Value,
             Seen = Seen.Add(offer.Value),
             Last = Last.SetItem(offer.Member, offer.Value),
-            Returned = Current is not null && Last.GetValueOrDefault(offer.Member) == Current
-                ? Returned.Add(offer.Member)
-                : Returned.Remove(offer.Member),
         };
 
-        private bool IsWantedBack(Offer offer)
+        private bool IsRollback(Offer offer)
         {
-            var members = offer.Members.Where(Last.ContainsKey).ToArray();
-            var isCurrentGone = members.All(member => Last[member] != Current);
-            var votes = members.Count(one => Last[one] == offer.Value && (isCurrentGone || Returned.Contains(one)));
-            return 2 * votes > members.Length;
+            var isChange = Last.GetValueOrDefault(offer.Member, offer.Value) != offer.Value;
+            var held = Note(offer).Last.Where(one => offer.Members.Contains(one.Key)).Select(one => one.Value).ToList();
+            return 2 * held.Count(one => one == offer.Value) > held.Count && (isChange || !held.Contains(Current!));
         }
     }
 }

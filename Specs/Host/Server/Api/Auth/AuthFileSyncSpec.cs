@@ -97,6 +97,51 @@ public sealed class AuthFileSyncSpec : IDisposable
         Assert.True(_cluster.Log.Has(LogLevel.Warning, "most members have an earlier --auth-file"));
     }
 
+    [Fact]
+    public async Task Member_that_started_with_a_superseded_file_long_ago_does_not_apply_it_without_a_restart()
+    {
+        await StartAsync(3, Old);
+        var running = await StartAsync(1, Pruning);
+        var stale = await StartAsync(3, Old);
+        for (var second = 0; second < AuthFileSync.RollbackChecks; second++)
+        {
+            await stale.RefreshAsync();
+        }
+
+        Edit(1, Old);
+        await running.RefreshAsync();
+        await stale.RefreshAsync();
+
+        Assert.False(stale.IsSuperseded);
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [Fact]
+    public async Task Rollout_that_stops_at_a_dead_member_is_rolled_back_by_the_others()
+    {
+        await StartAsync(3, Pruning);
+        await StartAsync(1, Old);
+        await StartAsync(2, Old);
+
+        await StartAsync(1, Pruning);
+
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [Fact]
+    public async Task Edit_that_comes_with_the_first_changed_password_after_an_upgrade_applies_at_the_restart()
+    {
+        var running = await UpgradeAsync();
+        Write("one", "rotated");
+        await (await StartAsync(1, Old)).RefreshAsync();
+        Edit(3, Pruning);
+        await running.RefreshAsync();
+
+        await StartAsync(3, Pruning);
+
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
     [Theory]
     [InlineData(3)]
     [InlineData(4)]

@@ -60,9 +60,10 @@ internal sealed class StaleHostHistory(string directory, int seed)
         .SelectMany(static user => Passwords.Except([user.Value.Password]).Select(other => $"{user.Key}:{other}"))
         .Intersect(access);
 
-    private static string JsonOf(KeyValuePair<string, (string? Password, bool IsRoot)> user) => $"'{user.Key}': {{"
-        + (user.Value.Password is null ? "" : $"'passwordFile': '{user.Key}', ")
-        + (user.Value.IsRoot ? "'roles': ['root']}" : "'roles': []}");
+    private static string JsonOf(KeyValuePair<string, (string? Password, bool IsRoot)> user, string file)
+        => $"'{user.Key}': {{"
+            + (user.Value.Password is null ? "" : $"'passwordFile': '{file}', ")
+            + (user.Value.IsRoot ? "'roles': ['root']}" : "'roles': []}");
 
     /// <returns>Whether a sound member has restarted.</returns>
     private async Task<bool> StepAsync()
@@ -119,11 +120,15 @@ internal sealed class StaleHostHistory(string directory, int seed)
     private void Write(int host, Declaration users)
     {
         _trace.Add($"{host} gets {string.Join(' ', users)}");
-        var json = $"{{'prune': true, 'users': {{{string.Join(", ", users.Select(JsonOf))}}}}}";
+
+        // A file that had one user's password may now have another's.
+        string[] files = ["a", "b", "c"];
+        _random.Shuffle(files);
+        var json = $"{{'prune': true, 'users': {{{string.Join(", ", users.Zip(files, JsonOf))}}}}}";
         File.WriteAllText(PathOf(host, "auth.json"), json.Replace('\'', '"'));
-        foreach (var (name, (password, _)) in users.Where(static user => user.Value.Password is not null))
+        foreach (var (user, file) in users.Values.Zip(files))
         {
-            File.WriteAllText(PathOf(host, name), password);
+            File.WriteAllText(PathOf(host, file), user.Password);
         }
     }
 
