@@ -46,6 +46,20 @@ public sealed class AuthDeclarationSpec
     }
 
     [Fact]
+    public void Declaration_without_root_is_applied_while_auth_is_disabled()
+    {
+        _store.Apply(new AuthRequest.Disable());
+        Assert.Equal(EtcdError.None, ErrorOf(Declare("second") with { DeletedUsers = ["root"] }));
+    }
+
+    [Fact]
+    public void Record_that_is_unchanged_keeps_the_state_and_an_empty_one_has_no_digest()
+    {
+        Assert.Same(Auth, Auth.WithDeclarations("first"));
+        Assert.Equal(0UL, Auth.WithDeclarations(Bytes.Empty).DeclarationsDigest);
+    }
+
+    [Fact]
     public void Declaration_of_another_user_than_root_is_refused()
         => Assert.Equal(EtcdError.PermissionDenied, ErrorOf(Declare("second"), new("app", Auth.Revision)));
 
