@@ -6,6 +6,7 @@ using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Host.Tools.Import;
 using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Messages;
+using ActorEtcd.Persistence;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 
@@ -17,12 +18,13 @@ namespace ActorEtcd.Host.Tools.Restore;
 /// </summary>
 internal sealed class BackupReplay(BackupArchive archive, BackupTimeline timeline, StateImport import, RestoreProgress progress)
 {
-    private const int ParallelSegments = 4;
+    private const int SliceItems = 10_000;
+
+    /// <summary>A download holds its segment several times: as it is stored, decoded, and joined.</summary>
+    private static readonly int ParallelSegments = (int)Math.Clamp(HeapLimit.Bytes / (128L << 20), 1, 4);
 
     /// <summary>Segments stay in memory until they are flushed, so this bounds the memory of a long replay.</summary>
-    private const long FlushBytes = 64L << 20;
-
-    private const int SliceItems = 10_000;
+    private static readonly long FlushBytes = Math.Min(64L << 20, HeapLimit.Bytes / 8);
 
     private bool _hasWarnedOfHashes;
 
