@@ -44,8 +44,7 @@ internal sealed partial class RaftActor
             case RaftEffect.RecoveryWaits e:
                 _log.Warning(
                     "log recovery is waiting for {0}. Start the other members, or remove those that are gone for good. If no quorum has "
-                    + "its data, start the member with the newest data of the wanted history once with --force-new-cluster and add the others again with "
-                    + "`etcdctl member add`, or restore a snapshot",
+                    + "its data, " + Remedies.Recover,
                     e.For);
                 break;
             case RaftEffect.RecoveryFromCopies:
@@ -78,8 +77,8 @@ internal sealed partial class RaftActor
         {
             _log.Warning(
                 "ignoring member {0}, which is not in the member list and has another history of this cluster. If that history was given up, stop "
-                + "that member and move its data directory away. If not, this cluster lacks its writes: stop all members, copy their data "
-                + "directories, and start the one with the wanted data once with --force-new-cluster",
+                + "that member and move its data directory away. If not, this cluster lacks its writes: "
+                + Remedies.ChooseHistory,
                 ignored.Peer);
         }
     }
@@ -98,7 +97,8 @@ internal sealed partial class RaftActor
             _log.Warning(
                 "member {0} and this member have two histories of the cluster, and ignore each other: a quorum has run on older or emptied data "
                 + "directories. Compare their keys with `etcdctl get --consistency=s`. Stop the one with the unwanted data, move its data directory away, "
-                + "and start it with --initial-cluster-state=existing. If the wanted data has no leader, stop all and start its member once with --force-new-cluster",
+                + "and start it with --initial-cluster-state=existing. If the wanted data has no leader, "
+                + Remedies.ChooseHistory,
                 rejected.Peer);
         }
         else

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Host.Member.Lifecycle;
 
@@ -64,7 +65,7 @@ internal static class ForcedStartCheck
 
     private static StartDecision.Refuse AlsoForced(PeerMemberList peer) => new(
         $"--force-new-cluster was also given to member {peer.Forced} at {peer.Url}, and each would become a cluster of its own. "
-        + "Stop all members. Give the flag only to the one with the newest data, never in a shared configuration; if a quorum has its data, give it to none");
+        + $"Remove the flag from all of them. If a quorum is gone for good, {Remedies.Recover}");
 
     private static StartDecision.Refuse QuorumRuns(string urls) => new(
         $"--force-new-cluster would split a running cluster: the members at {urls} have a leader or a quorum without this one. "
@@ -91,5 +92,5 @@ internal static class ForcedStartCheck
 
     private static StartDecision.Refuse LeftOn(StartupSettings settings) => new(
         $"--force-new-cluster was left on: the previous start from {settings.DataDirectory} had it too, and members have been added since. "
-        + "Start without the flag. To recover from another permanent loss of quorum, start once without the flag, stop, and then start with it");
+        + $"Start without the flag. If a quorum is gone for good again, {Remedies.Recover}");
 }

@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Raft.Recovery;
 
 namespace ActorEtcd.Host.Member.Lifecycle;
 
@@ -33,8 +34,7 @@ internal static class Refusals
     }
 
     public static StartDecision NoOtherVoter(MemberId id) => new StartDecision.Refuse(
-        $"member {id} has lost its data, and there is no other voter to recover it from; restore a backup, or restart a learner "
-        + "with --force-new-cluster, then add this one again with `etcdctl member add`");
+        $"member {id} has lost its data, and there is no other voter to recover it from; {Remedies.Recover}");
 
     public static StartDecision NothingLeft(StartupSettings settings, DirectoryState state) => new StartDecision.Refuse(
         $"data directory {settings.DataDirectory} is incomplete: {state.Fault}, and no peer lists this member. Start the other members, "
@@ -63,7 +63,7 @@ internal static class Refusals
         var remedy = voters switch
         {
             _ when !awaitsQuorum => "restore a backup, or",
-            1 => "restart a learner with --force-new-cluster and add this member again with `etcdctl member add`: there is no other voter to recover it from. Otherwise",
+            1 => $"{Remedies.Recover}: there is no other voter to recover it from. Otherwise",
             2 when hasArbiter => "start it again once the other member continues alone. If that member's log says "
                 + "that it waits for this one, this directory may have the only copy of some writes: give both "
                 + "directories to `actor-etcd recover`, or",
@@ -81,12 +81,14 @@ internal static class Refusals
     }
 
     public static StartDecision ForcedDuringRecovery(StartupSettings settings) => new StartDecision.Refuse(
-        $"data directory {settings.DataDirectory} is incomplete: its log recovery has not finished. Use --force-new-cluster on "
-        + $"another member, or salvage what is here with {Salvage(settings)}");
+        $"data directory {settings.DataDirectory} is incomplete: its log recovery has not finished. Start without "
+        + $"the flag. If a quorum is gone for good, {Remedies.Recover}, "
+        + $"or salvage what is here with {Salvage(settings)}");
 
     public static StartDecision ForcedBeforeCatchUp(StartupSettings settings) => new StartDecision.Refuse(
         $"--force-new-cluster needs a log in which this member belongs to the cluster, but that in {settings.DataDirectory} ends before it was added, "
-        + $"or after it was removed. Use the flag on another member, or salvage what is here with {Salvage(settings)}");
+        + $"or after it was removed. Start without the flag. If a quorum is gone for good, {Remedies.Recover}, "
+        + $"or salvage what is here with {Salvage(settings)}");
 
     public static StartDecision OtherMember(StartupSettings settings, DirectoryState state) => Foreign(
         settings,

@@ -48,8 +48,5 @@ internal static class SoleVoterCheck
     private static StartDecision.Refuse Outdated(StartupSettings settings, PeerMemberList witness) => new(
         $"data directory {settings.DataDirectory} is older than its cluster: this member is the only voter in it, but "
         + $"the peer at {witness.Url} has seen later data. To rejoin the cluster, "
-        + $"{Refusals.MoveDataAway(settings)}, and start with --initial-cluster-state=existing and all members in "
-        + "--initial-cluster, without --force-new-cluster. If the other members are all learners, first start the one "
-        + "with the newest data once with --force-new-cluster, and add this member there with `etcdctl member add`. "
-        + HistoryConflict.KeepOwnData);
+        + $"{Refusals.MoveDataAway(settings)}, and {Remedies.StartEmpty}. {Remedies.InsteadOfRejoining}");
 }

@@ -253,7 +253,8 @@ public sealed class ReplacedDirectorySpec
             voter.Start();
             Assert.Equal(1, await voter.WaitForExitAsync());
             await LogsAsync(voter, "is older than its cluster");
-            await LogsAsync(voter, "If the other members are all learners, first start the one with the newest data once with --force-new-cluster");
+            await LogsAsync(
+                voter, "If the other members are all learners, stop all members, and give every data directory");
 
             await learner.TerminateAsync();
             await using var forced = MemberProcess.Of(ServerKind.ActorEtcd, learner.Settings with { ExtraArguments = ["--force-new-cluster"] });
