@@ -27,6 +27,7 @@ internal static class ProcessConsole
             Environment = RawCommandLine.Variables(),
             ProgramName = programName,
             IsProcess = true,
+            InputIsTerminal = static () => !Console.IsInputRedirected,
             ErrorIsTerminal = static () => !Console.IsErrorRedirected,
             TerminalRows = TerminalSize.Rows,
             Interruption = () => Catch(

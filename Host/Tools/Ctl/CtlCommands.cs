@@ -78,7 +78,8 @@ internal static class CtlCommands
             {
                 Description = "In the simple format: id, status, name, peer URLs, client URLs, whether it is a learner.",
             },
-            new("promote <memberID>", "Promotes a learner to a voting member.", MemberCommands.PromoteAsync),
+            new("promote <memberID>", "Promotes a learner to a voting member.", MemberCommands.PromoteAsync,
+                MemberCommands.PromoteFlags),
             new("safe-to-stop [memberID or name]", "Checks whether a member can stop without a loss of quorum.", SafeToStopCommand.RunAsync, SafeToStopCommand.Flags)
             {
                 Description =

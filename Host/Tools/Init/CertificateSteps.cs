@@ -44,9 +44,9 @@ internal sealed class CertificateSteps(TrustDomain domain)
             {CopyLists(members, guard)}
         """;
 
-    public string RestartStep(string reason) => $"""
+    public string RestartStep(string reason, string guard = "") => $"""
         {reason} A cluster of one or two without an arbiter pauses meanwhile:
-            {Restart(domain.Members)}
+            {Restart(domain.Members, guard)}
         """;
 
     public string? ProxyStep() => domain.Proxies.Length == 0

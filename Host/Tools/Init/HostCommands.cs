@@ -65,8 +65,8 @@ internal static class HostCommands
     public static string CopyLists(IEnumerable<MemberFolder> members, string guard)
         => Lines(members.Select(member => guard + Copy(member, $"lists,{Statements}")));
 
-    public static string Restart(IEnumerable<MemberFolder> members)
-        => Lines(members.GroupBy(static member => member.Cluster).Select(RestartCluster));
+    public static string Restart(IEnumerable<MemberFolder> members, string guard)
+        => Lines(members.GroupBy(static member => member.Cluster).Select(cluster => guard + RestartCluster(cluster)));
 
     public static string CopyPeerList(MemberFolder[] members)
     {

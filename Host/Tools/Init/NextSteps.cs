@@ -4,6 +4,7 @@ namespace ActorEtcd.Host.Tools.Init;
 internal sealed class NextSteps(string root)
 {
     private const string IfRemoved = "${removed:?finish step 1} && ";
+    private const string IfPromoted = "${promoted:?make the new member a voter first} && ";
     private const string MarkFormed = "/^ETCD_INITIAL_CLUSTER_STATE=/s/new/existing/";
 
     // A host with data would lose its keys and stay a cluster of its own.
@@ -83,7 +84,9 @@ internal sealed class NextSteps(string root)
             RemoveStep(member, formerUrl),
             CertificateSteps.ListsStep(others, guard: IfRemoved),
             .. JoinSteps(member, guard: IfRemoved + HostCommands.IfCurrent),
-            steps.RestartStep("If the old machine's keys may have leaked, restart the members."),
+
+            // While the new member is a learner, no voter may be safe to stop, and the step would only time out.
+            steps.RestartStep("If the old machine's keys may have leaked, restart the members.", guard: IfPromoted),
             steps.ProxyStep(),
         ]) + CertificateSteps.OldReleaseNote;
     }
@@ -147,8 +150,10 @@ internal sealed class NextSteps(string root)
             {guard}{Start(member)}
         """,
         $"""
-        Make it a voter. Repeat this until it has caught up, and you see "promoted in cluster":
-            etcdctl member promote {IdOf(member)}
+        Make it a voter. This waits until it has caught up; expect "promoted in cluster":
+            promoted=
+            {guard}etcdctl member promote {IdOf(member)} --wait 10m &&
+              promoted=true
         """,
         $"""
         Give clients and standbys {member.ClientUrl}, and let a member that loses its disk find it:

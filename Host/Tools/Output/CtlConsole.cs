@@ -22,6 +22,9 @@ internal sealed class CtlConsole
     /// <summary>The program's invocation name, for help and completion.</summary>
     public string ProgramName { get; init; } = "etcdctl";
 
+    /// <summary>Returns whether standard input is a terminal.</summary>
+    public Func<bool> InputIsTerminal { get; init; } = static () => false;
+
     /// <summary>Returns whether standard error is a terminal.</summary>
     public Func<bool> ErrorIsTerminal { get; init; } = static () => false;
 

@@ -34,15 +34,26 @@ internal static class PurposeChoice
     public static async Task<Purpose> AskAsync(CtlConsole console)
     {
         const string Question = "Does the new cluster replace its source, or is it a copy? [replacement/copy]";
-        return await console.AskAsync(Question) switch
+        var isPerson = console.InputIsTerminal();
+        while (true)
         {
-            "REPLACEMENT" or "REPLACE" => Purpose.Replacement,
-            "COPY" => Purpose.Copy,
+            switch (await console.AskAsync(Question))
+            {
+                case "REPLACEMENT" or "REPLACE":
+                    return Purpose.Replacement;
+                case "COPY":
+                    return Purpose.Copy;
 
-            // A script for release 0.5.0 answers only the confirmation, or pipes in the output of "yes".
-            null or "YES" or "Y" => Purpose.Undeclared,
-            _ => throw new CtlException(CtlExit.Error, "nothing was written; give --replacement or --copy"),
-        };
+                // A script for release 0.5.0 answers only the confirmation, or pipes in the output of "yes".
+                case null or "YES" or "Y" when !isPerson:
+                    return Purpose.Undeclared;
+                case not null when isPerson:
+                    console.Error.WriteLine("Type replacement or copy. Only a replacement shuts out an old pair.");
+                    break;
+                default:
+                    throw new CtlException(CtlExit.Error, "nothing was written; give --replacement or --copy");
+            }
+        }
     }
 
     private static IEnumerable<string> AddressesOf(MemberTable table) => table.Members.Values

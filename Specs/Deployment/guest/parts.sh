@@ -49,7 +49,7 @@ page() {
 # Runs the init command below the heading $1 of the page $2, and then the commands that it prints.
 follow_init() {
   page "${2:-deploy}" "$1" 1 > printed
-  sed -n 's/actor-etcd dashboard/service dashboard &/; s/etcdctl member \(add\|promote\)/retry &/; s/^    //p' printed > steps
+  sed -n 's/actor-etcd dashboard/service dashboard &/; s/etcdctl member add/retry &/; s/^    //p' printed > steps
   . ./steps <<< $'secret\nsecret'
 }
 

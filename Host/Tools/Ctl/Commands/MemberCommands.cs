@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Text;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -21,6 +23,11 @@ internal static class MemberCommands
 
     public static readonly CtlFlag[] ListFlags =
         [CtlFlag.Text("consistency", "l", "Linearizable (l) or serializable (s) read.") with { Choices = ["l", "s"] }];
+
+    public static readonly CtlFlag[] PromoteFlags =
+        [new("wait", CtlFlagKind.Duration, "0s", "Keep trying for this long until the member is a voter.")];
+
+    private static readonly TimeSpan PromotionInterval = TimeSpan.FromMilliseconds(500);
 
     public static async Task AddAsync(CtlContext context)
     {
@@ -69,9 +76,36 @@ internal static class MemberCommands
     public static async Task PromoteAsync(CtlContext context)
     {
         var request = new MemberPromoteRequest { ID = Id(context) };
+        var wait = context.Flags.Duration("wait");
         await using var client = await context.ConnectAsync().ConfigureAwait(false);
-        var response = await client.CallAsync(AdminMethods.MemberPromote, request, context.CommandTimeout).ConfigureAwait(false);
-        context.Printer.Print(response, CtlRows.Hex(request.ID));
+        for (var (begin, attempt) = (Stopwatch.GetTimestamp(), 1); ; attempt++)
+        {
+            try
+            {
+                var response = await client.CallAsync(AdminMethods.MemberPromote, request, context.CommandTimeout)
+                    .ConfigureAwait(false);
+                context.Printer.Print(response, CtlRows.Hex(request.ID));
+                return;
+            }
+            catch (ClientRpcException refusal) when (wait > TimeSpan.Zero && refusal.Is(EtcdErrors.MemberNotLearner))
+            {
+                context.Error($"Member {CtlRows.Hex(request.ID)} is already a voter.");
+                return;
+            }
+            catch (ClientRpcException refusal) when (MayPass(refusal) && Stopwatch.GetElapsedTime(begin) < wait)
+            {
+                if (attempt == 1)
+                {
+                    context.Warn("Waiting until the learner has started and caught up.");
+                }
+
+                await Task.Delay(PromotionInterval).ConfigureAwait(false);
+            }
+        }
+
+        static bool MayPass(ClientRpcException refusal) => refusal.Is(EtcdErrors.LearnerNotReady)
+            || refusal.Is(EtcdErrors.MemberNotEnoughStarted)
+            || refusal.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded;
     }
 
     public static async Task ListAsync(CtlContext context)

@@ -42,7 +42,7 @@ follow() {
   local step commands
   for step; do
     commands=$(awk -v wanted="$step" '/^[0-9]+\. / { at = $1 + 0 } at == wanted && sub(/^    /, "")' printed |
-      sed -E 's/etcdctl (member (add|remove|promote)|standby status|endpoint health)/retry &/' | grep .)
+      sed -E 's/etcdctl (member (add|remove)|standby status|endpoint health)/retry &/' | grep .)
     eval "$commands" <<< $'secret\nsecret'
   done
 }
