@@ -5,6 +5,7 @@ using ActorEtcd.Host.Tools.Cli;
 using ActorEtcd.Host.Tools.Ctl;
 using ActorEtcd.Host.Tools.Dashboard;
 using ActorEtcd.Host.Tools.Demo;
+using ActorEtcd.Host.Tools.Diagnose;
 using ActorEtcd.Host.Tools.GrpcProxy;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Platform;
@@ -30,6 +31,7 @@ Task<int> run = (RawCommandLine.CalledAs(), args) switch
     (_, ["gateway", .. var rest]) => GatewayCommand.RunAsync(rest),
     (_, ["grpc-proxy", .. var rest]) => GrpcProxyCommand.RunAsync(rest),
     (_, ["dashboard", .. var rest]) => DashboardCommand.RunAsync(rest),
+    (_, ["diagnose", .. var rest]) => DiagnoseCommand.RunAsync(rest),
     (_, ["init", .. var rest]) => InitCommand.RunAsync(rest),
     (_, ["recover", .. var rest]) => RecoverCommand.RunAsync(rest),
     (_, ["demo", .. var rest]) => DemoCommand.RunAsync(rest),

@@ -28,6 +28,13 @@ body:
   - type: textarea
     id: cluster
     attributes:
-      label: Settings, status and logs
-      description: Give the flags, the output of `etcdctl endpoint status --cluster -w table`, and the members' logs.
+      label: Settings and logs
+      description: Give the flags and the members' logs.
       render: text
+  - type: textarea
+    id: bundle
+    attributes:
+      label: State of the cluster
+      description: >
+        Run `actor-etcd diagnose --bundle bundle.json` with etcdctl's endpoints and credentials, and attach the file.
+        It has the members' names, addresses, versions, status and metrics, but no keys, values or secrets.

@@ -190,7 +190,9 @@ internal sealed class ClientSurface : IClientSurface
 
         if (_options.EnableDashboard)
         {
-            ServerDashboard.Map(router, node, methods, new ForwardingGuard(rpcGuard), grpc, _registry, _options, loggers, _stopping.Token);
+            var forwarding = new ForwardingGuard(rpcGuard);
+            ServerDashboard.Map(
+                router, node, methods, forwarding, safeToStop, grpc, _registry, _options, loggers, _stopping.Token);
         }
 
         var probes = safeToStop.Map(new HttpRouter(guard).MapProbes(info, _registry));

@@ -112,6 +112,12 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         }
     }
 
+    /// <summary>Makes one attempt to connect, for a caller that wants neither retries nor failover.</summary>
+    /// <exception cref="GrpcCallException">The attempt failed.</exception>
+    public static Task<GrpcChannel> DialOnceAsync(
+        ClusterClientOptions options, ClientEndpoint endpoint, CancellationToken cancellationToken)
+        => new ClusterClient(options).DialAsync(endpoint, Timeout.InfiniteTimeSpan, cancellationToken);
+
     /// <summary>Makes a unary call.</summary>
     /// <exception cref="ClientRpcException">The server returns an error, or the deadline passes.</exception>
     public async Task<TResponse> CallAsync<TRequest, TResponse>(

@@ -43,8 +43,8 @@ internal sealed partial class MemberLaunch
 
     // An alarm leaves a member ready, because raising a quota takes a rolling restart.
     private static string WarningOf(EtcdNode node) => !node.Alarms.IsEmpty ? "refuses puts under an alarm"
-        : node.Disk == DiskHealth.Slow ? "has a slow disk"
-        : node.MemoryQuota.NeedsOperator ? "has too little memory for its store"
+        : node.Disk == DiskHealth.Slow ? MemberReadiness.SlowDisk
+        : node.MemoryQuota.NeedsOperator ? MemberReadiness.LacksMemory
         : string.Empty;
 
     private string? LocalProblem()
@@ -55,9 +55,9 @@ internal sealed partial class MemberLaunch
             : node.Standing.ProblemAt(committed: 0) is { } problem ? problem
             : since == 0 ? QuorumStanding.Starting
             : _time.GetElapsedTime(since) < StableTimeouts * member.Settings.ElectionTimeout ? "has just started"
-            : node.Disk == DiskHealth.Stalled ? "has a stalled disk"
+            : node.Disk == DiskHealth.Stalled ? MemberReadiness.StalledDisk
             : node.Serving.Verdict().Reason.Phrase() is { } outage ? outage
-            : node.Settings.Apply.Space.IsFull ? "has a full disk"
+            : node.Settings.Apply.Space.IsFull ? Outage.FullDisk.Phrase()
             : node.Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.Member == member.Start.Self) ? "has a CORRUPT alarm"
             : null;
     }

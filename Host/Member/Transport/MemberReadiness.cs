@@ -17,6 +17,11 @@ internal sealed record MemberReadiness(
 {
     public const string Path = "/readiness";
 
+    // Findings recognize these phrases, also from members of other releases, so they must not change.
+    public const string StalledDisk = "has a stalled disk";
+    public const string SlowDisk = "has a slow disk";
+    public const string LacksMemory = "has too little memory for its store";
+
     [JsonPropertyName("pair")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PairReadiness? Pair { get; init; }

@@ -27,6 +27,7 @@ public static partial class ServerFlags
         Usage(text, "-h | --help", "Show this text.");
         Usage(text, "demo [flags]", "Try a local cluster with temporary data, and break its members; see 'actor-etcd demo --help'.");
         Usage(text, "init [flags]", "Write a secured cluster's certificates and settings; see 'actor-etcd init --help'.");
+        Usage(text, "diagnose [flags]", "Say what is wrong with a cluster; see 'actor-etcd diagnose --help'.");
         Usage(text, "recover [flags]", "Rebuild a cluster after a disaster; see 'actor-etcd recover --help'.");
         Usage(text, "bench put|range|watch|... [flags]", "Benchmark any etcd endpoint; see 'actor-etcd bench --help'.");
         Usage(text, "utl snapshot|migrate|... [flags]", "Administer data files offline, as etcdutl; see 'actor-etcd utl --help'.");

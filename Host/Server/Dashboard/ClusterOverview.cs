@@ -3,11 +3,14 @@ using System.Globalization;
 using System.Text.Json;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Diagnosis;
 using ActorEtcd.Host.Server.Net.Http;
 
 namespace ActorEtcd.Host.Server.Dashboard;
 
-/// <summary>Serves the member list together with each member's status. None of these calls goes through Raft.</summary>
+/// <summary>
+/// Serves the member list, each member's status, and the findings. None of these calls goes through Raft.
+/// </summary>
 internal sealed class ClusterOverview(MemberConnections links, ClusterCalls calls, LeaderTracker leader, MetricSampler sampler)
 {
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
@@ -46,8 +49,11 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
             json.WriteEndObject();
         }
 
+        MemberReport[] reports = [.. responses.Select(ReportOf)];
+        WriteFindings(json, new ClusterReport(
+            [.. reports.OrderBy(static one => one.Name, StringComparer.Ordinal)], DateTimeOffset.UtcNow));
         json.WriteStartArray("members");
-        foreach (var response in responses)
+        foreach (var (response, report) in responses.Zip(reports))
         {
             json.WriteStartObject();
             json.WriteMessage("member", response.Member);
@@ -55,14 +61,7 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
             if (response.Status is { } status)
             {
                 json.WriteMessage("status", status);
-                json.WriteString("release", sampler.ReleaseOf(response.Member.ID));
-                json.WriteStartObject("gauges");
-                foreach (var (column, value) in sampler.HealthOf(response.Member.ID))
-                {
-                    json.WriteNumber(column, value);
-                }
-
-                json.WriteEndObject();
+                json.WriteString("release", report.Metrics?.Release);
             }
             else
             {
@@ -74,6 +73,26 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
 
         json.WriteEndArray();
     }
+
+    private static void WriteFindings(Utf8JsonWriter json, ClusterReport cluster)
+    {
+        new Findings(cluster).WriteTo(json);
+        json.WriteString("pair", PairFindings.StateOf(cluster));
+        if (CopyFindings.BackupAgeOf(cluster) is { } age)
+        {
+            json.WriteNumber("backup_age", age);
+        }
+
+        if (CopyFindings.StandbyLagOf(cluster) is { } lag)
+        {
+            json.WriteNumber("standby_lag", lag);
+        }
+    }
+
+    // The samples are up to ten seconds old, so they do not count for a member that has just stopped responding.
+    private MemberReport ReportOf(StatusResult response) => response.Status is null
+        ? MemberReport.Of(response.Member) with { Error = response.Error }
+        : sampler.WithSamples(MemberReport.Of(response.Member) with { Status = response.Status });
 
     private async Task<StatusResult> CallAsync(ActorEtcd.Host.Protos.Etcdserverpb.Member member, DashboardCaller caller, CancellationToken cancellation)
     {
@@ -90,7 +109,8 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
         }
         catch (GrpcStatusException failure)
         {
-            return new StatusResult(member, Status: null, Stopwatch.GetElapsedTime(start), failure.Status.Message);
+            var error = failure.Status.Code == StatusCode.DeadlineExceeded ? "timed out" : failure.Status.Message;
+            return new StatusResult(member, Status: null, Stopwatch.GetElapsedTime(start), error);
         }
     }
 

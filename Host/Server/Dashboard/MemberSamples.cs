@@ -1,3 +1,6 @@
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Server.Diagnosis;
+
 namespace ActorEtcd.Host.Server.Dashboard;
 
 /// <summary>A ring buffer with the last hour of one member's metric samples.</summary>
@@ -15,21 +18,21 @@ internal sealed class MemberSamples(ulong id)
     /// <summary>The error of the last scrape; null if it succeeded.</summary>
     public string? Fault { get; private set; }
 
-    /// <summary>The values of the last scrape; null if it failed.</summary>
-    public double[]? Latest { get; private set; }
+    /// <summary>The last scrape; null if it failed.</summary>
+    public MetricSet? Latest { get; private set; }
 
-    /// <summary>What was wrong with the member at its last successful scrape.</summary>
-    public (string Column, double Value)[] Symptoms { get; set; } = [];
+    /// <summary>The scrape before the last.</summary>
+    public MetricSet? Earlier { get; private set; }
 
-    /// <summary>The release of ActorEtcd at the last successful scrape; null for etcd.</summary>
-    public string? Release { get; set; }
+    public SafeToStopReport? Readiness { get; set; }
 
-    public void Add(long at, double[] values)
+    public void Add(long at, MetricSet metrics)
     {
+        var values = MetricColumns.Read(metrics);
         lock (_gate)
         {
             Fault = null;
-            Latest = values;
+            (Earlier, Latest) = (Latest, metrics);
             if (_samples.Count == Capacity)
             {
                 _samples.Dequeue();
@@ -39,7 +42,7 @@ internal sealed class MemberSamples(ulong id)
         }
     }
 
-    public void Failed(string reason) => (Fault, Latest) = (reason, null);
+    public void Failed(string reason) => (Fault, Latest, Earlier, Readiness) = (reason, null, null, null);
 
     public (long At, double[] Values)[] Since(long moment)
     {

@@ -1,4 +1,4 @@
-using System.Globalization;
+using ActorEtcd.Host.Server.Diagnosis;
 
 namespace ActorEtcd.Host.Server.Dashboard;
 
@@ -12,18 +12,6 @@ internal static class MetricColumns
 
     private static readonly (string Column, string Method)[] Kinds =
         [("range", "Range"), ("put", "Put"), ("delete", "DeleteRange"), ("txn", "Txn"), ("lease", "LeaseGrant")];
-
-    /// <summary>The gauges behind the verdict of <c>cluster.js</c>.</summary>
-    private static readonly (string Column, string Metric, string Label)[] Health =
-    [
-        ("backup", "actor_etcd_backup_enabled", ""),
-        ("backupAge", "actor_etcd_backup_age_seconds", ""),
-        ("memoryQuota", "actor_etcd_memory_quota_bytes", ""),
-        ("memoryUsed", "actor_etcd_memory_quota_used_bytes", ""),
-        ("standby", "actor_etcd_standby_active", ""),
-        ("standbyLag", "actor_etcd_standby_lag_seconds", ""),
-        ("standbyDiverged", "actor_etcd_standby_diverged", ""),
-    ];
 
     private static readonly (string Column, string Metric, string Label)[] Sources =
     [
@@ -42,57 +30,19 @@ internal static class MetricColumns
         ("inUse", "etcd_mvcc_db_total_size_in_use_in_bytes", ""),
         ("watchers", "etcd_debugging_mvcc_watcher_total", ""),
         ("leaderChanges", "etcd_server_leader_changes_seen_total", ""),
-        .. Health,
     ];
-
-    private static readonly ILookup<string, (int Index, string Label)> ByMetric = Sources
-        .Select(static (source, index) => (source.Metric, Index: index, source.Label))
-        .ToLookup(static row => row.Metric, static row => (row.Index, row.Label));
 
     public static readonly IReadOnlyList<string> Names = [.. Sources.Select(static source => source.Column)];
 
-    /// <summary>Parses Prometheus text and sums the series of each column. A column without a series is NaN.</summary>
-    public static double[] Read(string text)
-    {
-        var values = new double[Sources.Length];
-        Array.Fill(values, double.NaN);
-        foreach (var line in text.AsSpan().EnumerateLines())
-        {
-            var end = line.IndexOfAny('{', ' ');
-            if (end <= 0 || line[0] == '#' || !ByMetric.Contains(line[..end].ToString()))
-            {
-                continue;
-            }
-
-            var blank = line.LastIndexOf(' ');
-            if (!double.TryParse(line[(blank + 1)..], NumberStyles.Float, CultureInfo.InvariantCulture, out var value))
-            {
-                continue;
-            }
-
-            foreach (var (index, label) in ByMetric[line[..end].ToString()])
-            {
-                if (label.Length == 0 || line.Contains(label, StringComparison.Ordinal))
-                {
-                    values[index] = double.IsNaN(values[index]) ? value : values[index] + value;
-                }
-            }
-        }
-
-        return values;
-    }
-
-    /// <summary>The verdict's gauges in a sample, without those that the member does not export.</summary>
-    public static IEnumerable<(string Column, double Value)> HealthOf(double[] sample) => Health
-        .Zip(sample[^Health.Length..], static (source, value) => (source.Column, Value: value))
-        .Where(static gauge => double.IsFinite(gauge.Value));
-
-    /// <summary>The release of ActorEtcd that exported the metrics; null for etcd.</summary>
-    public static string? ReleaseOf(string text) => text.Split("\nactor_etcd_version{version=\"", 2) switch
-    {
-        [_, var rest] => rest.Split('"', 2)[0],
-        _ => text.Contains("\nactor_etcd_", StringComparison.Ordinal) ? "before 0.4.0" : null,
-    };
+    /// <summary>Sums the series of each column. A column without a series is NaN.</summary>
+    public static double[] Read(MetricSet metrics) =>
+    [
+        .. Sources.Select(source => metrics.Of(source.Metric)
+            .Where(series => series.Labels.Contains(source.Label, StringComparison.Ordinal))
+            .Select(static series => series.Value)
+            .DefaultIfEmpty(double.NaN)
+            .Sum()),
+    ];
 
     private static string Method(string name) => $"grpc_method=\"{name}\"";
 

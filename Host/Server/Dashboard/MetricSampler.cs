@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Diagnosis;
 using ActorEtcd.Host.Server.Net.Http;
 
 namespace ActorEtcd.Host.Server.Dashboard;
@@ -15,7 +16,6 @@ namespace ActorEtcd.Host.Server.Dashboard;
 /// </summary>
 internal sealed class MetricSampler(MemberConnections links, TimeProvider time) : IAsyncDisposable
 {
-    private const long MetricsBytesMax = 16 * 1024 * 1024;
     private const int MembersMax = 16;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
@@ -24,7 +24,12 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly HttpClient _http = new(MemberHttp.HandlerOf(links.Tls)) { Timeout = RequestTimeout, MaxResponseContentBufferSize = MetricsBytesMax };
+    private readonly HttpClient _http = new(MemberHttp.HandlerOf(links.Tls))
+    {
+        Timeout = RequestTimeout,
+        MaxResponseContentBufferSize = MemberPages.BytesMax,
+    };
+
     private ImmutableArray<MemberSamples> _members = [];
     private Task _sampling = Task.CompletedTask;
     private long _requestedAt;
@@ -52,12 +57,11 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
         }
     }
 
-    /// <summary>The verdict's gauges from the member's last scrape.</summary>
-    public IEnumerable<(string Column, double Value)> HealthOf(ulong member)
-        => _members.FirstOrDefault(one => one.Id == member) is { Latest: { } sample } samples ? MetricColumns.HealthOf(sample).Concat(samples.Symptoms) : [];
-
-    public string? ReleaseOf(ulong member)
-        => _members.FirstOrDefault(one => one.Id == member) is { Fault: null } samples ? samples.Release : null;
+    /// <summary>Adds what the last scrapes know of a member.</summary>
+    public MemberReport WithSamples(MemberReport member)
+        => _members.FirstOrDefault(one => one.Id == member.Id) is { } samples
+            ? member with { Earlier = samples.Earlier, Metrics = samples.Latest, Readiness = samples.Readiness }
+            : member;
 
     public async ValueTask ServeAsync(HttpCall http)
     {
@@ -143,11 +147,21 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
     {
         try
         {
-            if (await TextOfAsync(member.Id) is { } text)
+            if (links.Local is { } local && local.Id == member.Id)
             {
-                member.Release = MetricColumns.ReleaseOf(text);
-                member.Symptoms = Symptoms.Read(text);
-                member.Add(time.GetUtcNow().ToUnixTimeMilliseconds(), MetricColumns.Read(text));
+                var buffer = new ArrayBufferWriter<byte>(64 * 1024);
+                local.WriteMetrics(buffer);
+                Add(MemberPages.Received(Encoding.UTF8.GetString(buffer.WrittenSpan)));
+                member.Readiness = await local.Readiness(_stop.Token);
+            }
+            else if (links.EndpointOf(member.Id) is { } endpoint)
+            {
+                var url = MemberHttp.UrlOf(endpoint, links.Tls);
+                Add(await MemberPages.MetricsAsync(_http, url, _stop.Token));
+
+                // A member's own survey covers all the others.
+                var needsSurvey = links.Local is null && member.Latest?.Release is not null;
+                member.Readiness = needsSurvey ? await MemberPages.ReadinessAsync(_http, url, _stop.Token) : null;
             }
             else
             {
@@ -158,19 +172,7 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
         {
             member.Failed(failure is OperationCanceledException ? "request timed out" : failure.Message);
         }
-    }
 
-    private async Task<string?> TextOfAsync(ulong member)
-    {
-        if (links.Local is { } local && local.Id == member)
-        {
-            var buffer = new ArrayBufferWriter<byte>(64 * 1024);
-            local.WriteMetrics(buffer);
-            return Encoding.UTF8.GetString(buffer.WrittenSpan);
-        }
-
-        return links.EndpointOf(member) is { } endpoint
-            ? await _http.GetStringAsync(new Uri(MemberHttp.UrlOf(endpoint, links.Tls), "metrics"), _stop.Token)
-            : null;
+        void Add(MetricSet metrics) => member.Add(time.GetUtcNow().ToUnixTimeMilliseconds(), metrics);
     }
 }

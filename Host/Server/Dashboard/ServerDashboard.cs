@@ -22,6 +22,7 @@ internal static class ServerDashboard
         EtcdNode node,
         GrpcMethodTable methods,
         IGrpcGuard forwarding,
+        SafeToStopEndpoint safeToStop,
         GrpcOptions grpc,
         MetricRegistry registry,
         ServerOptions options,
@@ -41,6 +42,7 @@ internal static class ServerDashboard
                 methods,
                 forwarding,
                 registry.WriteTo,
+                safeToStop.ReportAsync,
                 () => node.V2.LeaderSinceTicks is var ticks and > 0 ? new DateTimeOffset(ticks, TimeSpan.Zero) : null,
                 node.Settings.QuotaBytes);
             var shown = new DashboardOptions { Local = local, Tls = TlsOf(options) };

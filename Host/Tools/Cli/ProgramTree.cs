@@ -4,6 +4,7 @@ using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Ctl;
 using ActorEtcd.Host.Tools.Dashboard;
 using ActorEtcd.Host.Tools.Demo;
+using ActorEtcd.Host.Tools.Diagnose;
 using ActorEtcd.Host.Tools.GrpcProxy;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Proxy;
@@ -47,6 +48,7 @@ internal static class ProgramTree
                     new("script", "Prints 'init install' as a script for older hosts.", run: null),
                 ],
             },
+            DiagnoseCommand.Tree(),
             RecoverCommand.Tree(),
             new("demo", "A local cluster with temporary data.", run: null, [.. DemoCommand.Flags.Select(CtlFlag.Of)]),
             CtlCommand.Group("completion", "Prints a shell completion script.", [.. ShellScript.Commands()]),

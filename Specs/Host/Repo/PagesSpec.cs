@@ -39,6 +39,25 @@ public sealed partial class PagesSpec
             page => Assert.Contains($"]({page["docs/".Length..]})", links, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Pages_that_messages_name_exist()
+    {
+        string[] named =
+        [
+            .. new[] { "Actors", "Host" }.SelectMany(static folder => Repository.Files(folder, ".cs"))
+                .SelectMany(static file => NamedPage().Matches(Repository.Read(file)), static (_, page) => page.Value),
+        ];
+        Assert.NotEmpty(named);
+        Assert.DoesNotContain(named, static page => !Exists("README.md", page));
+    }
+
+    /// <summary>The runbooks use <c>recover</c>, and warn against the flag.</summary>
+    [Fact]
+    public void Messages_do_not_recommend_a_forced_start() => Assert.Empty(
+        from file in Repository.Files("Actors", ".cs").Concat(Repository.Files("Host/Member", ".cs"))
+        from advice in ForcedStart().Matches(Joined().Replace(Repository.Read(file), string.Empty))
+        select $"{file}: {advice.Value}");
+
     /// <summary>Users search the page for log messages, so quotes must match the source.</summary>
     [Fact]
     public void Log_lines_on_the_page_about_recovery_are_those_of_the_sources()
@@ -75,6 +94,12 @@ public sealed partial class PagesSpec
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"\bdocs/[\w/-]+\.md(#[\w-]+)?")]
+    private static partial Regex NamedPage();
+
+    [GeneratedRegex(@"\b([Uu]se|once with|learner with) --force-new-cluster|\b(Use|Give) the flag\b")]
+    private static partial Regex ForcedStart();
 
     [GeneratedRegex("`([^`]+)`")]
     private static partial Regex Quoted();

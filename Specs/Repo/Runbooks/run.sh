@@ -86,7 +86,7 @@ backup() {
   step 'Add an application' 2 || true; printed OK; printed 'permission denied'
 
   page=monitoring
-  step 'Check it now' 1; printed 'is healthy' 3
+  retry step 'Check it now' 1; printed 'The cluster is healthy.' 1
   step 'Set up Prometheus' 1; printed 'etcd_server_has_leader 1'
 
   page=space
@@ -168,14 +168,14 @@ growth() {
 add_and_replace() {
   page=cluster
   step 'Add a member' 1
-  eval "$(sed -n 's/etcdctl member \(add\|promote\)/retry &/; s/^    //p' output)" > output
+  eval "$(sed -n 's/etcdctl member add/retry &/; s/^    //p' output)" > output
   printed 'added as learner'; printed 'promoted in cluster'
   retry step 'Add a member' 2
   cut -d , -f 2 output | uniq -c | grep '^ *4 '
 
   crash 127.10.0.3
   step 'Replace a dead member' 1
-  eval "$(sed -n '/may have leaked/q; s/etcdctl member \(add\|promote\|remove\)/retry &/; s/^    //p' output)" > output
+  eval "$(sed -n 's/etcdctl member \(add\|remove\)/retry &/; s/^    //p' output)" > output
   printed 'removed from cluster'; printed 'promoted in cluster'
   ETCDCTL_ENDPOINTS=https://127.10.0.5:$port retry has /app/size 42
 }

@@ -5,11 +5,6 @@ import { act, fault } from './dialog.js';
 import { button, h, notice, stored } from './dom.js';
 import { count, hex, many, moment, quotaUse, size, span } from './format.js';
 import { keepFilled } from './refresh.js';
-import { pairOf, symptoms, writeStops } from './symptoms.js';
-
-// In seconds. Both normally stay around one; a leader change or a retried upload must not change the verdict.
-const backupAgeMax = 60;
-const standbyLagMax = 60;
 
 const isFence = ({ member, id }) => !member && /^777\d{16}$/.test(id);
 const fenceAdvice = 'If you disarm its alarms, both clusters may accept writes. Run etcdctl standby status at the standby instead.';
@@ -17,13 +12,13 @@ const fenceAdvice = 'If you disarm its alarms, both clusters may accept writes. 
 export default async function render(content, where, signal) {
   const state = h('div', null);
   content.append(h('h1', { tabindex: -1 }, 'Cluster'), state);
-  await keepFilled(state, signal, async () => view(judge(await ask('cluster', {}, signal))),
+  await keepFilled(state, signal, async () => view(arrange(await ask('cluster', {}, signal))),
     failure => h('section.verdict.state.bad', null, h('div', null, h('h2', null, 'The cluster is unreachable'), fault(failure))));
 }
 
-/** Derives the cluster's health from the members' status responses. */
-function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: ownRelease, quota_bytes: quota, members }) {
-  const rows = members.map(({ member, status, release, gauges, latency_ms: latency, error }) => ({
+/** Arranges the response for display. The findings come from the server, and are those of `actor-etcd diagnose`. */
+function arrange({ served_by: servedBy, actor_etcd_version: ownRelease, quota_bytes: quota, members, ...cluster }) {
+  const rows = members.map(({ member, status, release, latency_ms: latency }) => ({
     id: member.ID,
     name: member.name ?? '',
     urls: member.clientURLs ?? [],
@@ -34,8 +29,7 @@ function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: o
     quota: Number(status?.dbSizeQuota ?? quota ?? 0),
     // ActorEtcd's quota counts the bytes in use, and etcd's the whole file.
     used: Number((servedBy ? status?.dbSizeInUse : status?.dbSize) ?? 0),
-    status, gauges, latency,
-    error: /deadline/.test(error) ? 'timed out after 1 s' : error,
+    status, latency,
   }));
   rows.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   const up = rows.filter(row => row.status);
@@ -50,74 +44,32 @@ function judge({ header, now, leader, served_by: servedBy, actor_etcd_version: o
   const alarms = [...new Set(up.flatMap(({ status }) => status.errors ?? []))]
     .map(text => /memberID:(\d+) alarm:(\w+)/.exec(text)).filter(Boolean)
     .map(([, id, alarm]) => ({ id, alarm, member: rows.find(row => row.id === id) }));
-  const pair = pairOf(voters);
-  const quorum = pair && leaderId ? 1 : Math.floor(voters.length / 2) + 1;
-  const votersUp = voters.filter(row => row.status).length;
-  const highest = name => Math.max(0, ...up.map(row => row.gauges?.[name] ?? 0));
-  const backup = highest('backup') ? { age: highest('backupAge'), without: voters.filter(row => row.gauges?.backup === 0) } : null;
-  const standby = highest('standby') ? { lag: highest('standbyLag'), hasDiverged: highest('standbyDiverged') > 0 } : null;
-  return { header, now, leader, rows, leaderId, term, alarms, quorum, votersUp, voters, backup, standby, pair, problems: problems() };
-
-  function problems() {
-    const found = [];
-    if (!leaderId) {
-      found.push(['bad', 'The cluster has no leader and cannot accept writes.', `At least ${quorum} of ${many(voters.length, 'voting member')} must be running and connected for quorum; the dashboard reaches ${votersUp}.`]);
-    }
-    for (const row of rows.filter(one => !one.status)) {
-      found.push([votersUp < quorum ? 'bad' : 'warn', `${row.name || hex(row.id)} is unreachable (${row.error}).`, row.name
-        ? 'Check its log and restart it. If its data is lost, remove it and add it again.'
-        : 'It was added and has not been started yet. Start it with --initial-cluster-state existing.']);
-    }
-    found.push(...writeStops(up), ...symptoms(up), ...pair?.problem ? [pair.problem] : []);
-    if (alarms.some(isFence)) {
-      found.push(['bad', 'A standby has fenced this cluster for its promotion.', fenceAdvice]);
-    }
-    for (const { alarm, member, id } of alarms.filter(one => !isFence(one))) {
-      found.push(['bad', `${alarm} on ${member?.name ?? hex(id)}.`, alarm === 'NOSPACE'
-        ? `A quota is full and writes are rejected. ${servedBy ? 'The Usage page shows what fills it. Delete keys and compact.' : 'Compact, defragment every member, then disarm the alarm.'}`
-        : 'This member\u2019s data has diverged from the cluster. Remove it, disarm the alarm, and add it again.']);
-    }
-    for (const row of rows.filter(one => one.status && one.lag > 5000)) {
-      found.push(['warn', `${row.name} is ${count(row.lag)} entries behind.`, 'It should catch up automatically. If not, check its disk and network.']);
-    }
-    for (const row of rows.filter(one => one.quota && one.used > 0.8 * one.quota)) {
-      found.push(['warn', `${row.name} has used ${Math.round(100 * row.used / row.quota)} % of its ${size(row.quota)} quota.`, 'At 100 % the cluster rejects writes. Compact and defragment, or raise --quota-backend-bytes.']);
-    }
-    if (backup?.age > backupAgeMax) {
-      found.push(['warn', `The backup is ${span(backup.age)} behind.`, 'Newer writes would be lost with the cluster. The leader\u2019s log says why uploads fail.']);
-    }
-    for (const row of backup?.without ?? []) {
-      found.push(['warn', `${row.name} has no backup URL.`, 'Nothing is backed up while it leads. Restart it with the --backup-url of the other members.']);
-    }
-    if (standby?.hasDiverged) {
-      found.push(['bad', 'This standby has diverged from its source.', 'It may have the only copy of some writes, so save a snapshot. etcdctl standby status shows the cause.']);
-    } else if (standby?.lag > standbyLagMax) {
-      found.push(['warn', `This standby is ${span(standby.lag)} behind its source.`, 'Reads are stale. etcdctl standby status shows whether the source is reachable.']);
-    }
-    if (voters.length > 1 && votersUp === quorum && leaderId) {
-      found.push(['warn', 'The cluster cannot tolerate another failure.', 'If one more voting member fails, quorum is lost.']);
-    }
-    return found;
-  }
+  return { ...cluster, rows, leaderId, term, alarms, voters };
 }
 
+const kinds = { healthy: 'good', at_risk: 'warn', not_serving: 'bad' };
+const verdicts = { good: 'The cluster is healthy', warn: 'The cluster is degraded', bad: 'The cluster is unhealthy' };
+
+const findingItem = ({ severity, summary, evidence, next }) =>
+  h(`li.${kinds[severity]}`, null, h('strong', null, summary), ' ', next, h('br', null), h('small', null, `Evidence: ${evidence}`));
+
 function view(cluster) {
-  const worst = cluster.problems.some(([kind]) => kind === 'bad') ? 'bad' : cluster.problems.length ? 'warn' : 'good';
-  const verdicts = { good: 'The cluster is healthy', warn: 'The cluster is degraded', bad: 'The cluster is unhealthy' };
+  const { findings, voters, backup_age: backupAge, standby_lag: standbyLag } = cluster;
+  const kind = kinds[cluster.verdict];
   const leader = cluster.rows.find(row => row.isLeader);
   return [
-    h(`section.verdict.state.${worst}`, { 'aria-live': 'polite' }, h('div', null,
-      h('h2', null, verdicts[worst]),
-      cluster.problems.length
-        ? h('ul', null, cluster.problems.map(([kind, what, todo]) => h(`li.${kind}`, null, h('strong', null, what), ' ', todo)))
-        : h('p', null, `${cluster.votersUp} of ${many(cluster.voters.length, 'voting member')} reachable.`),
-      cluster.standby && h('p', null, `This is a standby cluster: it follows its source and rejects writes. Lag: ${span(cluster.standby.lag)}.`))),
+    h(`section.verdict.state.${kind}`, { 'aria-live': 'polite' }, h('div', null,
+      h('h2', null, verdicts[kind]),
+      findings.length
+        ? h('ul', null, findings.map(findingItem))
+        : h('p', null, `${voters.filter(row => row.status).length} of ${many(voters.length, 'voting member')} reachable.`),
+      standbyLag !== undefined && h('p', null, `This is a standby cluster: it follows its source and rejects writes. Lag: ${span(standbyLag)}.`))),
     h('dl.facts', null,
       fact('Leader', leader ? stored(leader.name) : 'none', cluster.leader && leader && [cluster.leader.exact ? 'since ' : 'since before ', moment(cluster.leader.since)]),
       fact('Raft term', count(cluster.term)),
       fact('Revision', count(cluster.header.revision ?? revision(cluster))),
-      cluster.backup && fact('Backup', cluster.backup.age < 2 ? 'up to date' : `${span(cluster.backup.age)} behind`),
-      cluster.pair && fact('Pair', cluster.pair.state),
+      backupAge !== undefined && fact('Backup', backupAge < 2 ? 'up to date' : `${span(backupAge)} behind`),
+      cluster.pair && fact('Pair', cluster.pair),
       fact('Cluster ID', hex(cluster.header.cluster_id))),
     h('div.buttons', null,
       button('Add a member\u2026', addMember),

@@ -31,7 +31,7 @@ internal static class DebugEndpoints
         {
             router.Map(route.Below(profile), call => call.ErrorAsync(
                 StatusCodes.Status501NotImplemented,
-                $"{profile} is a Go runtime profile; use dotnet-trace or dotnet-counters for this process"));
+                $"{profile} is a Go runtime profile; for stacks and a CPU profile, see docs/reference/diagnose.md"));
         }
     }
 

@@ -27,6 +27,13 @@ internal sealed class SafeToStopEndpoint
 
     public HttpRouter Map(HttpRouter router) => router.MapGet(HttpRoutes.SafeToStop, ServeAsync);
 
+    /// <summary>The report about this member, for its own dashboard.</summary>
+    public async Task<SafeToStopReport> ReportAsync(CancellationToken cancellation)
+    {
+        ClusterReadiness cluster = await _survey.RunAsync().Observed().WaitAsync(cancellation);
+        return ReportOf(cluster, cluster.Judge(_self.ToString()));
+    }
+
     private async ValueTask ServeAsync(HttpCall call)
     {
         // A misspelt parameter must not yield the answer for this member instead.
@@ -51,7 +58,12 @@ internal sealed class SafeToStopEndpoint
             _ => (StatusCodes.Status503ServiceUnavailable, _unsafe),
         };
         checks.Increment();
-        var report = new SafeToStopReport(
+        call.ResponseHeaders.CacheControl = "no-store";
+        return call.RespondAsync(status, "application/json", ReportOf(cluster, verdict).ToJson() + "\n");
+    }
+
+    private static SafeToStopReport ReportOf(ClusterReadiness cluster, StopVerdict verdict)
+        => new(
             verdict.Outcome == StopOutcome.Safe,
             verdict.Member?.Id.ToString() ?? string.Empty,
             verdict.Reason,
@@ -70,7 +82,4 @@ internal sealed class SafeToStopEndpoint
         {
             Pair = cluster.Pair is (not Protection.Off and var state, var reason) ? new(state.Label(), reason) : null,
         };
-        call.ResponseHeaders.CacheControl = "no-store";
-        return call.RespondAsync(status, "application/json", report.ToJson() + "\n");
-    }
 }

@@ -58,7 +58,7 @@ internal static class MatrixCell
         }
     }
 
-    private static ChaosSettings SettingsOf(string setup, MatrixArbiter? arbiter) => new()
+    public static ChaosSettings SettingsOf(string setup, MatrixArbiter? arbiter) => new()
     {
         Seed = 0,
         Length = MatrixFaults.Length,

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Server.Dashboard;
 using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Processes.Chaos.Faults;
 using ActorEtcd.Specs.Processes.Host.Tools.Ctl;
@@ -64,7 +63,7 @@ public sealed class SickMemberSpec : IDisposable
             await Poll.UntilAsync("the third member to lead", Timeout, async () => await cluster.LeaderAsync() == third);
             await using EtcdChannel channel = await cutOff.ConnectAsync();
             PutResponse put = await channel.UntilDoneAsync(EtcdMethods.Put, Put);
-            await ShowsAsync(preferred, $"peer:{put.Header.MemberId:x}");
+            await ShowsAsync(preferred, $"peer_link_down{{peer=\"{put.Header.MemberId:x}\"}}");
             await StopReportHasAsync(third, "infra0 is not connected to infra1");
         });
     }
@@ -80,7 +79,7 @@ public sealed class SickMemberSpec : IDisposable
             await using EtcdChannel channel = await isolated.ConnectAsync();
             await channel.UntilDoneAsync(EtcdMethods.Put, Put);
             Cut(isolated, [.. cluster.Members]);
-            await ShowsAsync(isolated, "reason:isolated");
+            await ShowsAsync(isolated, "member_sick{reason=\"isolated\"}");
 
             Assert.Contains("reaches neither a leader nor a quorum", await GetAsync(isolated, "/readyz"), StringComparison.Ordinal);
             Assert.Equal("ok\n", await GetAsync(isolated, "/livez"));
@@ -127,7 +126,7 @@ public sealed class SickMemberSpec : IDisposable
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
             await Poll.UntilAsync("the watch", Timeout, async () => (await GetAsync(isolated, "/metrics")).Contains("mvcc_watcher_total 1", StringComparison.Ordinal));
             Cut(isolated, [.. cluster.Members]);
-            await ShowsAsync(isolated, "reason:isolated");
+            await ShowsAsync(isolated, "member_sick{reason=\"isolated\"}");
             await Poll.UntilAsync("the stream to end", Timeout, () => WasEndedAsync("LeaseKeepAlive"));
             _links.HealAll();
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
@@ -157,7 +156,7 @@ public sealed class SickMemberSpec : IDisposable
             {
                 disk.FlushTakes = TimeSpan.FromMilliseconds(300);
                 await Poll.UntilAsync("another member to lead", Timeout, async () => await cluster.LeaderAsync() != sick);
-                await ShowsAsync(sick, "reason:slow_disk");
+                await ShowsAsync(sick, "member_sick{reason=\"slow_disk\"}");
                 await StopReportHasAsync(other, "ready but has a slow disk");
                 await load.StopAsync();
             }
@@ -170,7 +169,7 @@ public sealed class SickMemberSpec : IDisposable
                 await channel.UntilDoneAsync(EtcdMethods.Put, Put);
             }
 
-            await ShowsAsync(sick, "reason:stalled_disk");
+            await ShowsAsync(sick, "member_sick{reason=\"stalled_disk\"}");
             await StopReportHasAsync(other, $"{sick.Settings.Name} has a stalled disk");
             await sick.KillAsync();
             disk.Heal();
@@ -192,8 +191,8 @@ public sealed class SickMemberSpec : IDisposable
     private static Task StopReportHasAsync(MemberProcess asked, string text) => Poll.UntilAsync(text, Timeout, async () =>
         (await CtlRun.RunAsync([$"--endpoints={asked.Endpoint}", "member", "safe-to-stop"])).All.Contains(text, StringComparison.Ordinal));
 
-    private Task ShowsAsync(MemberProcess member, string symptom)
-        => Poll.UntilAsync(symptom, Timeout, async () => Symptoms.Read(await GetAsync(member, "/metrics")).Contains((symptom, 1d)));
+    private Task ShowsAsync(MemberProcess member, string series) => Poll.UntilAsync(series, Timeout, async () =>
+        (await GetAsync(member, "/metrics")).Contains($"\nactor_etcd_{series} 1\n", StringComparison.Ordinal));
 
     private async Task<string> GetAsync(MemberProcess member, string path)
     {

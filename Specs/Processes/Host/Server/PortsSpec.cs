@@ -60,7 +60,7 @@ public sealed class PortsSpec(PortsFixture fixture) : IClassFixture<PortsFixture
     [InlineData("/debug/pprof/heap", 200, "bytes in use: ")]
     [InlineData("/debug/pprof/goroutine?debug=2", 200, "thread pool threads: ")]
     [InlineData("/debug/pprof/cmdline", 200, "--enable-pprof")]
-    [InlineData("/debug/pprof/profile", 501, "dotnet-trace")]
+    [InlineData("/debug/pprof/profile", 501, "docs/reference/diagnose.md")]
     [InlineData("/debug/pprof/nothing", 404, "Unknown profile")]
     public async Task Profiles_are_served(string path, int status, string text)
     {

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
 using Microsoft.Playwright;
@@ -36,7 +35,7 @@ public sealed class VerdictSpec(Browser browser) : IClassFixture<Browser>
 
     [BrowserFact]
     [Trait("Category", "Long")]
-    public async Task Old_backup_and_a_lagging_or_diverged_standby_change_the_verdict()
+    public async Task Standby_shows_its_backup_and_is_degraded_once_its_source_is_gone()
     {
         using var dir = new TempDir();
         await using SingleServer source = await SingleServer.StartAsync(ServerKind.Etcd);
@@ -46,28 +45,9 @@ public sealed class VerdictSpec(Browser browser) : IClassFixture<Browser>
         await Expect(page.Locator("dl.facts")).ToContainTextAsync("Backup");
         await Expect(page.GetByText("The cluster is healthy")).ToBeVisibleAsync();
 
-        // The member must report each gauge, but the values that take minutes to arise are put into its response.
-        (string Gauge, int Value, string Line, string Verdict)[] cases =
-        [
-            ("backupAge", 3700, "The backup is 1 h 1 min behind.", "degraded"),
-            ("standbyLag", 90, "This standby is 1 min 30 s behind its source.", "degraded"),
-            ("standbyDiverged", 1, "This standby has diverged from its source.", "unhealthy"),
-        ];
-        var current = cases[0];
-        await page.RouteAsync("**/api/cluster", async route =>
-        {
-            JsonNode overview = JsonNode.Parse(await (await route.FetchAsync()).TextAsync())!;
-            overview["members"]![0]!["gauges"]?[current.Gauge]?.ReplaceWith(current.Value);
-            await route.FulfillAsync(new() { ContentType = "application/json", Body = overview.ToJsonString() });
-        });
-        foreach (var next in cases)
-        {
-            current = next;
-            await Expect(page.GetByText(next.Line)).ToBeVisibleAsync();
-            await Expect(page.GetByText($"The cluster is {next.Verdict}")).ToBeVisibleAsync();
-        }
-
-        await page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+        await source.Process.KillAsync();
+        await Expect(page.GetByText("behind its source.")).ToBeVisibleAsync(new() { Timeout = 180_000 });
+        await Expect(page.GetByText("The cluster is degraded")).ToBeVisibleAsync();
         Assert.Empty(browser.Faults);
     }
 }

@@ -1,0 +1,45 @@
+namespace ActorEtcd.Host.Server.Diagnosis;
+
+/// <summary>
+/// The kinds of findings, in the order in which they are listed: each can cause only later ones. Scripts see their
+/// names in snake case.
+/// </summary>
+internal enum Cause
+{
+    NoResponse,
+    OtherCluster,
+    CertificateExpired,
+    Unreachable,
+    FullDisk,
+    StalledDisk,
+    SlowDisk,
+    CutOff,
+    LinkDown,
+    SlowLink,
+    Arbiter,
+    Recovering,
+    NoQuorum,
+    WritesStalled,
+    NoDiskSpace,
+    Corrupt,
+    Fenced,
+    Quota,
+    MemoryQuota,
+    NoSpace,
+    NoLeader,
+    Lagging,
+    NotReady,
+    Pair,
+    NoTolerance,
+    Unknown,
+    StandbyDiverged,
+    StandbyBehind,
+    BackupIncident,
+    BackupBehind,
+    BackupMissing,
+    PrefixQuota,
+    AuthFile,
+    CertificateExpiring,
+    NoFsync,
+    MixedReleases,
+}

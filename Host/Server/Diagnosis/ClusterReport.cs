@@ -1,0 +1,52 @@
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+
+namespace ActorEtcd.Host.Server.Diagnosis;
+
+/// <summary>What the members of a cluster have reported, as the input of <see cref="Findings"/>.</summary>
+internal sealed record ClusterReport(IReadOnlyList<MemberReport> Members, DateTimeOffset Now)
+{
+    /// <summary>Endpoints at which a server responded that is no member of this cluster.</summary>
+    public IReadOnlyList<string> Strangers { get; init; } = [];
+
+    /// <summary>Whether the members were asked with neither a token nor a certificate.</summary>
+    public bool IsCallerAnonymous { get; init; }
+
+    /// <summary>When the caller's own certificate expires, if it has one.</summary>
+    public DateTimeOffset? CallerExpiry { get; init; }
+
+    public IReadOnlyList<MemberReport> Responding => [.. Members.Where(static member => member.Responds)];
+
+    public IReadOnlyList<MemberReport> Voters => [.. Members.Where(static member => !member.IsLearner)];
+
+    public bool HasLeader => Responding.Any(static member => member.HasLeader);
+
+    /// <summary>The term of a member without a leader means nothing: without pre-vote, it keeps growing.</summary>
+    public MemberReport? Leader => Members
+        .Select(static member => member.Status).OfType<StatusResponse>()
+        .Where(static status => status.Leader != 0)
+        .MaxBy(static status => status.RaftTerm) is { } latest
+        ? Members.FirstOrDefault(member => member.Id == latest.Leader)
+        : Members.FirstOrDefault(static member => member.Status is null && member.Value("etcd_server_is_leader") == 1);
+
+    /// <summary>A pair that has a leader needs only that.</summary>
+    public int Quorum => HasLeader && PairFindings.StateOf(this) is not null ? 1 : (Voters.Count / 2) + 1;
+
+    /// <summary>The highest value of a gauge among the members; 0 if none has it.</summary>
+    public double Highest(string metric) => Members.Max(member => member.Value(metric)) ?? 0;
+
+    /// <summary>Whether the others see a member that did not respond to the caller.</summary>
+    public bool PeersReach(MemberReport member)
+        => Responding.Any(peer => peer.HasLeader && peer.Reaches(member) == true);
+
+    /// <summary>
+    /// What <c>safe-to-stop</c> says about a member. One survey that finds it ready is enough, because each has little
+    /// time, and an overloaded surveyor misses members that are well.
+    /// </summary>
+    public SafeToStopReport.Entry? ReadinessOf(MemberReport member) => Members
+        .OrderByDescending(surveyor => surveyor.Id == member.Id)
+        .SelectMany(static surveyor => surveyor.Readiness?.Members ?? [])
+        .Where(entry => entry.Id == member.HexId)
+        .OrderByDescending(static entry => entry.Ready)
+        .FirstOrDefault();
+}

@@ -1,0 +1,104 @@
+using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Raft.Health;
+
+namespace ActorEtcd.Host.Server.Diagnosis;
+
+/// <summary>
+/// The faults of single members. ActorEtcd's members judge themselves, and say so in a gauge and to <c>safe-to-
+/// stop</c>.
+/// Those of etcd only export measurements.
+/// </summary>
+internal static class ConditionFindings
+{
+    private const string Sick = "actor_etcd_member_sick";
+    private const string CheckDisk =
+        "Check its disk, and stop no other member: docs/operating/sick-members.md#a-hung-disk";
+    private const string CannotServe = "docs/operating/sick-members.md#a-member-that-cannot-serve";
+    private const string CheckPeers = $"Check its peers and the network between them: {CannotServe}";
+
+    /// <summary>The threshold of the alert.</summary>
+    private const double SlowFsyncSeconds = 0.25;
+
+    /// <summary>As long as <c>safe-to-stop</c> waits. A number of entries would say little under load.</summary>
+    private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(1);
+
+    private static readonly Condition[] Conditions =
+    [
+        new(Cause.FullDisk, Outage.FullDisk.Phrase()!, "full_disk",
+            "Free space, or enlarge its volume: docs/operating/space.md#free-space") { Measured = FullDisk },
+        new(Cause.StalledDisk, MemberReadiness.StalledDisk, "stalled_disk", CheckDisk),
+        new(Cause.StalledDisk, Outage.Backlog.Phrase()!, "backlog", CheckDisk),
+        new(Cause.SlowDisk, MemberReadiness.SlowDisk, "slow_disk",
+            "Give it a faster disk: docs/operating/sick-members.md#find-the-cause") { Measured = SlowFsyncs },
+        new(Cause.Recovering, QuorumStanding.Recovering, Reason: null,
+            "Keep all other voters running meanwhile: docs/operating/recovery.md#corrupt-lost-or-outdated-data"),
+        new(Cause.MemoryQuota, MemberReadiness.LacksMemory, Reason: null,
+            "Raise its memory limit: docs/reference/limits.md#the-memory-quota"),
+        new(Cause.NoLeader, Outage.Isolated.Phrase()!, "isolated", CheckPeers),
+        new(Cause.NoLeader, Outage.NoLeader.Phrase()!, "no_leader", CheckPeers) { Measured = MissesLeader },
+        new(Cause.Lagging, QuorumStanding.Lagging, "lagging",
+            $"If this lasts, check its disk and its link to the leader: {CannotServe}") { Measured = Lag },
+    ];
+
+    public static IEnumerable<Finding> Of(ClusterReport cluster) => cluster.Responding.SelectMany(member => Conditions
+        .Select(condition => condition.FindingOf(cluster, member)).OfType<Finding>()
+        .DistinctBy(static finding => finding.Cause));
+
+    /// <summary>Whatever else makes a member unready, so that this and <c>safe-to-stop</c> cannot disagree.</summary>
+    public static IEnumerable<Finding> Unexplained(ClusterReport cluster, IReadOnlyList<Finding> found) =>
+        from member in cluster.Responding
+        let readiness = cluster.ReadinessOf(member)
+        where readiness is { Ready: false } && !found.Any(one => one.Cause < Cause.NotReady && one.IsAbout(member))
+        select new Finding(
+            Cause.NotReady,
+            [member],
+            $"{member.Name} is not ready.",
+            $"safe-to-stop reports that it {readiness.Problem}",
+            "If this lasts, look up the lines of its log: docs/operating/recovery.md");
+
+    public static bool HasFullDisk(MemberReport member)
+        => member.Value("actor_etcd_disk_full") == 1 || member.Reports("no space left on its disk");
+
+    private static string? FullDisk(ClusterReport cluster, MemberReport member)
+        => HasFullDisk(member) ? "it rejects puts, because its volume has no space left" : null;
+
+    private static string? SlowFsyncs(ClusterReport cluster, MemberReport member)
+    {
+        var count = member.Growth("etcd_disk_wal_fsync_duration_seconds_count");
+        var mean = member.Growth("etcd_disk_wal_fsync_duration_seconds_sum") / count;
+        return !member.IsActorEtcd && count >= 2 && mean is >= SlowFsyncSeconds and var seconds
+            ? $"its last fsyncs took {(long)(seconds * 1000)} ms on average"
+            : null;
+    }
+
+    private static string? MissesLeader(ClusterReport cluster, MemberReport member)
+        => cluster.HasLeader && !member.HasLeader ? "it knows no leader, although another member does" : null;
+
+    private static string? Lag(ClusterReport cluster, MemberReport member)
+    {
+        var committed = (long?)cluster.Responding
+            .Where(other => member.Metrics?.At - other.Earlier?.At >= LagMax)
+            .Max(static other => other.Earlier!.Value("etcd_server_proposals_committed_total"));
+        return cluster.HasLeader && member.Applied < committed
+            ? $"it has applied entry {member.Applied}, and entry {committed} was committed over a second before"
+            : null;
+    }
+
+    /// <param name="Phrase">The member's own words, which follow its name.</param>
+    /// <param name="Reason">Its label in the gauge; null if it has none.</param>
+    private sealed record Condition(Cause Cause, string Phrase, string? Reason, string Next)
+    {
+        /// <summary>Returns other evidence, or null.</summary>
+        public Func<ClusterReport, MemberReport, string?>? Measured { get; init; }
+
+        public Finding? FindingOf(ClusterReport cluster, MemberReport member)
+        {
+            var isSick = Reason is not null && member.Metrics?.Value(Sick, "reason", Reason) == 1;
+            var isSaid = cluster.ReadinessOf(member) is { } said && (said.Problem == Phrase || said.Warning == Phrase);
+            var evidence = Measured?.Invoke(cluster, member)
+                ?? (isSick ? $"it reports {Sick}{{reason=\"{Reason}\"}}" : null)
+                ?? (isSaid ? "it reports this to safe-to-stop" : null);
+            return evidence is null ? null : new(Cause, [member], $"{member.Name} {Phrase}.", evidence, Next);
+        }
+    }
+}

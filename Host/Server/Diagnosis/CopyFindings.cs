@@ -1,0 +1,85 @@
+using static ActorEtcd.Host.Server.Diagnosis.Wording;
+
+namespace ActorEtcd.Host.Server.Diagnosis;
+
+/// <summary>The continuous backup, and a standby's copy of its source.</summary>
+internal static class CopyFindings
+{
+    private const string BackupEnabled = "actor_etcd_backup_enabled";
+    private const string BackupAge = "actor_etcd_backup_age_seconds";
+
+    // In seconds. Both normally stay around one, and a change of leader or a retried upload is no finding.
+    private const double BackupAgeMax = 60;
+    private const double FailingBackupAgeMax = 10;
+    private const double StandbyLagMax = 60;
+
+    /// <returns>Null without a backup.</returns>
+    public static double? BackupAgeOf(ClusterReport cluster)
+        => cluster.Highest(BackupEnabled) > 0 ? cluster.Highest(BackupAge) : null;
+
+    /// <returns>Null unless the cluster is a standby.</returns>
+    public static double? StandbyLagOf(ClusterReport cluster)
+        => cluster.Highest("actor_etcd_standby_active") > 0 ? cluster.Highest("actor_etcd_standby_lag_seconds") : null;
+
+    public static IEnumerable<Finding> Of(ClusterReport cluster) => OfBackup(cluster).Concat(OfStandby(cluster));
+
+    private static IEnumerable<Finding> OfBackup(ClusterReport cluster)
+    {
+        foreach (var member in cluster.Responding)
+        {
+            if (member.Value("actor_etcd_backup_incident") == 1)
+            {
+                yield return new(
+                    Cause.BackupIncident,
+                    [member],
+                    "The cluster was reverted or copied, or its backup has vanished.",
+                    $"{member.Name} reports an open incident",
+                    "Find out which: docs/operating/continuous-backup.md#resolve-an-incident");
+            }
+
+            var (age, failures) = (member.Value(BackupAge) ?? 0, member.Value("actor_etcd_backup_failures_total") ?? 0);
+            if (age > (failures > 0 ? FailingBackupAgeMax : BackupAgeMax))
+            {
+                yield return new(
+                    Cause.BackupBehind,
+                    [member],
+                    $"The backup is {Span(age)} behind.",
+                    $"{member.Name} uploads it; failed operations since its start: {(long)failures}",
+                    $"The log of {member.Name} says why: docs/operating/continuous-backup.md#monitor");
+            }
+
+            if (BackupAgeOf(cluster) is not null && !member.IsLearner && member.Value(BackupEnabled) == 0)
+            {
+                yield return new(
+                    Cause.BackupMissing,
+                    [member],
+                    $"{member.Name} has no backup URL.",
+                    "other members have one",
+                    "Restart it with their --backup-url: docs/operating/continuous-backup.md#set-up");
+            }
+        }
+    }
+
+    private static IEnumerable<Finding> OfStandby(ClusterReport cluster)
+    {
+        var lag = StandbyLagOf(cluster);
+        if (lag is not null && cluster.Highest("actor_etcd_standby_diverged") > 0)
+        {
+            yield return new(
+                Cause.StandbyDiverged,
+                [],
+                "This standby has diverged from its source.",
+                "it has stopped following, and may have the only copy of some writes",
+                "Save a snapshot of it first: docs/operating/standby.md#if-the-standby-diverges");
+        }
+        else if (lag is > StandbyLagMax and var seconds)
+        {
+            yield return new(
+                Cause.StandbyBehind,
+                [],
+                $"This standby is {Span(seconds)} behind its source.",
+                "it has not had all of the source's revisions for that long",
+                "Run 'etcdctl standby status'.");
+        }
+    }
+}

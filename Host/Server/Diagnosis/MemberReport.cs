@@ -1,0 +1,74 @@
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ListedMember = ActorEtcd.Host.Protos.Etcdserverpb.Member;
+
+namespace ActorEtcd.Host.Server.Diagnosis;
+
+/// <summary>What is known of one member. Any part may be missing, and a missing part never counts as good.</summary>
+/// <param name="Id">0 for an endpoint whose member is not known.</param>
+/// <param name="Name">Its id or endpoint, if it has no known name.</param>
+internal sealed record MemberReport(ulong Id, string Name)
+{
+    /// <summary>Null if the member list could not be read.</summary>
+    public ListedMember? Listed { get; init; }
+
+    public bool IsLearner { get; init; }
+
+    public string Endpoint { get; init; } = "";
+
+    public StatusResponse? Status { get; init; }
+
+    public MetricSet? Metrics { get; init; }
+
+    /// <summary>The scrape before <see cref="Metrics"/>.</summary>
+    public MetricSet? Earlier { get; init; }
+
+    /// <summary>What this member tells <c>safe-to-stop</c> about all members.</summary>
+    public SafeToStopReport? Readiness { get; init; }
+
+    /// <summary>Why it did not respond, or responded only in part; otherwise empty.</summary>
+    public string Error { get; init; } = "";
+
+    public string HexId => new MemberId(Id).ToString();
+
+    public bool Responds => Status is not null || Metrics is not null;
+
+    public bool IsActorEtcd => Metrics?.Release is not null;
+
+    public bool HasLeader => Status is { } status ? status.Leader != 0 : Value("etcd_server_has_leader") == 1;
+
+    /// <summary>Null if that is unknown.</summary>
+    public string? Program => Metrics switch
+    {
+        null => null,
+        { Release: { } release } => $"ActorEtcd {release}",
+        _ => $"etcd {Metrics.Of("etcd_server_version").FirstOrDefault()?.Label("server_version")}",
+    };
+
+    public long Applied
+        => Math.Max((long)(Status?.RaftAppliedIndex ?? 0), (long)(Value("etcd_server_proposals_applied_total") ?? 0));
+
+    public static MemberReport Of(ListedMember listed)
+        => new(listed.ID, listed.Name.Length > 0 ? listed.Name : new MemberId(listed.ID).ToString())
+        {
+            Listed = listed,
+            IsLearner = listed.IsLearner,
+            Endpoint = listed.ClientURLs.FirstOrDefault() ?? "",
+        };
+
+    public double? Value(string metric) => Metrics?.Value(metric);
+
+    /// <summary>How much a counter has grown between the two scrapes.</summary>
+    public double? Growth(string metric) => Metrics?.Value(metric) - Earlier?.Value(metric);
+
+    public bool Reports(string error)
+        => Status?.Errors.Any(text => text.Contains(error, StringComparison.Ordinal)) == true;
+
+    /// <returns>Null if this member does not say.</returns>
+    public bool? Reaches(MemberReport peer)
+    {
+        var isUp = 1 - Metrics?.Value("actor_etcd_peer_link_down", "peer", peer.HexId)
+            ?? Metrics?.Value("etcd_network_active_peers", "Remote", peer.HexId);
+        return isUp is null ? null : isUp == 1;
+    }
+}

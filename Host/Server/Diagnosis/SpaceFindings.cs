@@ -1,0 +1,48 @@
+using static ActorEtcd.Host.Server.Diagnosis.Wording;
+
+namespace ActorEtcd.Host.Server.Diagnosis;
+
+/// <summary>Quotas that are nearly full.</summary>
+internal static class SpaceFindings
+{
+    /// <summary>The threshold of the alerts.</summary>
+    private const double ShareMax = 0.8;
+
+    private static readonly Limit[] Limits =
+    [
+        new(Cause.Quota, "The storage quota", StorageShare,
+            "Delete keys and compact, or raise --quota-backend-bytes: docs/operating/space.md#free-space"),
+        new(Cause.MemoryQuota, "The memory quota",
+            static one => one.Value("actor_etcd_memory_quota_used_bytes") / one.Value("actor_etcd_memory_quota_bytes"),
+            "Delete keys and compact, or raise the memory limit: docs/reference/limits.md#the-memory-quota"),
+        new(Cause.PrefixQuota, "The quota of a prefix",
+            static one => one.Value("actor_etcd_prefix_quota_max_use_ratio"),
+            "Find the prefix with 'etcdctl quota list'."),
+    ];
+
+    public static IEnumerable<Finding> Of(ClusterReport cluster) =>
+        from limit in Limits
+        let full = cluster.Responding.Where(limit.IsNear).OrderByDescending(limit.ShareOf).ToArray()
+        where full.Length > 0
+        select new Finding(
+            limit.Cause,
+            full,
+            $"{limit.Name} is {(limit.ShareOf(full[0]) >= 1 ? "full" : "nearly full")}.",
+            string.Join(", ", full.Select(member => $"{member.Name} uses {Percent(limit.ShareOf(member) ?? 0)}")),
+            limit.Next);
+
+    // ActorEtcd's quota counts the bytes in use, and etcd's the whole file.
+    private static double? StorageShare(MemberReport member)
+    {
+        var used = member.IsActorEtcd
+            ? member.Value("etcd_mvcc_db_total_size_in_use_in_bytes") + (member.Value("actor_etcd_v2_store_bytes") ?? 0)
+            : member.Value("etcd_mvcc_db_total_size_in_bytes");
+        return used / member.Value("etcd_server_quota_backend_bytes");
+    }
+
+    private sealed record Limit(Cause Cause, string Name, Func<MemberReport, double?> ShareOf, string Next)
+    {
+        /// <summary>A quota of zero is none.</summary>
+        public bool IsNear(MemberReport member) => ShareOf(member) is > ShareMax and < double.PositiveInfinity;
+    }
+}

@@ -1,0 +1,69 @@
+using System.Globalization;
+using System.Text;
+using ActorEtcd.Host.Server.Diagnosis;
+
+namespace ActorEtcd.Host.Tools.Diagnose;
+
+/// <summary>The output for people: the members, the verdict with its findings, and the checklist.</summary>
+internal static class DiagnosisText
+{
+    private const string Missing = "-";
+
+    public static string Of(Findings findings)
+    {
+        List<string> lines = [.. Table(findings), "", Headline(findings.Verdict)];
+        foreach (var (index, finding) in findings.All.Index())
+        {
+            lines.Add($"\n{index + 1}. {finding.Summary}\n   Evidence: {finding.Evidence}\n   Next: {finding.Next}");
+        }
+
+        if (Checklist.MissingIn(findings.Cluster).ToArray() is { Length: > 0 } missing)
+        {
+            lines.AddRange(["", $"Missing for production ({Checklist.Page}):"]);
+            lines.AddRange(missing.Select(static item => $"- {item.Evidence}"));
+        }
+
+        return string.Join('\n', lines) + "\n";
+    }
+
+    public static string RoleOf(ClusterReport cluster, MemberReport member) => member.IsLearner ? "learner"
+        : member == cluster.Leader ? "leader"
+        : member.Responds && member.HasLeader ? "follower"
+        : member.Id != 0 ? "voter"
+        : "unknown";
+
+    private static string Headline(Verdict verdict) => verdict switch
+    {
+        Verdict.Healthy => "The cluster is healthy.",
+        Verdict.AtRisk => "The cluster is at risk.",
+        _ => "The cluster is not serving.",
+    };
+
+    private static IEnumerable<string> Table(Findings findings)
+    {
+        string[][] rows =
+        [
+            ["MEMBER", "ID", "ENDPOINT", "ROLE", "RELEASE", "APPLIED", "STATE"],
+            .. findings.Cluster.Members.Select(member => new[]
+            {
+                member.Name,
+                member.Id == 0 ? Missing : member.HexId,
+                member.Endpoint.Length == 0 ? Missing : member.Endpoint,
+                RoleOf(findings.Cluster, member),
+                member.Program ?? Missing,
+                member.Responds ? member.Applied.ToString(CultureInfo.InvariantCulture) : Missing,
+                findings.StateOf(member),
+            }),
+        ];
+        foreach (var row in rows)
+        {
+            var line = new StringBuilder();
+            foreach (var (column, cell) in row.Index())
+            {
+                line.Append(cell.PadRight(rows.Max(other => other[column].Length) + 2));
+            }
+
+            yield return line.ToString().TrimEnd();
+        }
+    }
+}

@@ -1,0 +1,258 @@
+using System.Text.RegularExpressions;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Diagnosis;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Server.Diagnosis;
+
+/// <summary>
+/// The findings for made-up reports. A case lists changes of a healthy cluster that m1 leads, each as "MEMBERS:
+/// change",
+/// and then all findings in order, each as "cause MEMBERS".
+/// </summary>
+public sealed partial class FindingsSpec
+{
+    private const string Sick = "actor_etcd_member_sick{reason=";
+    private const string Misses = "actor_etcd_peer_link_down{peer=";
+    private const string PairIs = "actor_etcd_pair_reason{reason=";
+    private const string Expiry = "actor_etcd_certificate_expiry_timestamp_seconds{flag=";
+    private const string Trips = "etcd_network_peer_round_trip_time_seconds_bucket{To=\"3\",le=";
+    private const string Backup = "123: actor_etcd_backup_enabled 1";
+    private const string Standby = "123: actor_etcd_standby_active 1";
+    private const string Protected = $"12: {PairIs}\"record_open\"}} 1";
+
+    private static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(10_000_000);
+
+    private static readonly Dictionary<string, (int Members, string[] Changes, string Expected)> Cases = new()
+    {
+        ["healthy"] = (3, [], ""),
+        ["single"] = (1, [], ""),
+        ["two voters"] = (2, [], ""),
+        ["all down"] = (3, ["123: down"], "no_response 123"),
+        ["one down"] = (3, ["3: down", $"12: {Misses}\"3\"}} 1"], "unreachable 3, no_tolerance"),
+        ["one of five down"] = (5, ["3: down", $"1245: {Misses}\"3\"}} 1"], "unreachable 3"),
+        ["learner down"] = (4, ["4: down", "4: learner"], "unreachable 4"),
+        ["only the caller misses it"] = (3, ["3: down", $"12: {Misses}\"3\"}} 0"], "unknown 3"),
+        ["no metrics"] = (3, ["3: no metrics"], "unknown 3"),
+        ["two down"] = (
+            3,
+            ["23: down", "1: no leader", $"1: {Sick}\"isolated\"}} 1"],
+            "unreachable 2, unreachable 3, no_quorum, no_leader 1"),
+        ["two down, leader not deposed yet"] = (
+            3,
+            ["23: down", $"1: {Misses}\"2\"}} 1", $"1: {Misses}\"3\"}} 1"],
+            "unreachable 2, unreachable 3, no_quorum"),
+        ["no leader, no status"] = (3, ["123: no leader", "123: no status"], "no_quorum"),
+        ["isolated"] = (
+            3,
+            [$"3: {Misses}\"1\"}} 1", $"2: {Misses}\"3\"}} 1", "3: no leader", "3: problem does not respond"],
+            "cut_off 3, no_leader 3, no_tolerance"),
+        ["one link, one way"] = (3, [$"3: {Misses}\"2\"}} 1"], "link_down 23"),
+        ["link that was fast"] = (3, ["1: trips 90 91 100"], "slow_link 31"),
+        ["long link"] = (3, ["1: trips 0 1 100"], ""),
+        ["one slow round trip"] = (3, ["1: trips 99 99 100"], ""),
+        ["slow disk"] = (3, [$"2: {Sick}\"slow_disk\"}} 1"], "slow_disk 2"),
+        ["slow disk, by survey"] = (3, ["2: warning has a slow disk"], "slow_disk 2"),
+        ["hung disk"] = (
+            3,
+            [$"2: {Sick}\"stalled_disk\"}} 1", $"2: {Sick}\"backlog\"}} 1", "2: behind"],
+            "stalled_disk 2, lagging 2"),
+        ["two hung disks"] = (
+            3,
+            [$"23: {Sick}\"stalled_disk\"}} 1", "1: actor_etcd_writes_stalled 1"],
+            "stalled_disk 2, stalled_disk 3, writes_stalled"),
+        ["full disk"] = (3, ["2: actor_etcd_disk_full 1"], "full_disk 2"),
+        ["two full disks"] = (3, ["23: actor_etcd_disk_full 1"], "full_disk 2, full_disk 3, no_disk_space"),
+        ["log recovery"] =
+            (3, ["3: problem is recovering its log", "3: behind"], "recovering 3, lagging 3, no_tolerance"),
+        ["behind"] = (3, ["3: behind"], "lagging 3"),
+        ["any other problem"] = (3, ["3: problem is stopping"], "not_ready 3, no_tolerance"),
+        ["full quota"] = (
+            3,
+            ["2: etcd_mvcc_db_total_size_in_use_in_bytes 1000", "123: error memberID:2 alarm:NOSPACE "],
+            "quota 2, no_space 2"),
+        ["large file of ActorEtcd"] = (3, ["2: etcd_mvcc_db_total_size_in_bytes 900"], ""),
+        ["memory quota"] = (
+            3,
+            ["3: actor_etcd_memory_quota_used_bytes 9", "3: actor_etcd_memory_quota_bytes 10"],
+            "memory_quota 3"),
+        ["prefix quota"] = (1, ["1: actor_etcd_prefix_quota_max_use_ratio 0.9"], "prefix_quota 1"),
+        ["corrupt"] = (
+            3,
+            ["123: error memberID:3 alarm:CORRUPT ", "3: problem has a CORRUPT alarm"],
+            "corrupt 3, no_tolerance"),
+        ["corrupt, no majority"] = (3, ["1: error alarm:CORRUPT"], "corrupt"),
+        ["alarm, no status"] = (
+            3,
+            ["123: no status", "1: etcd_debugging_server_alarms{alarm_type=\"NOSPACE\",server_id=\"2\"} 1"],
+            "no_space 2"),
+        ["fence"] = (3, ["123: error memberID:7770000000000000001 alarm:CORRUPT "], "fenced"),
+        ["pair"] = (2, [Protected], ""),
+        ["dead arbiter"] = (2, [$"12: {PairIs}\"arbiter_fails\"}} 1"], "arbiter 12"),
+        ["alone"] = (2, ["2: down", $"1: {PairIs}\"held_here\"}} 1"], "unreachable 2, pair 1, no_tolerance"),
+        ["backup"] = (3, [Backup, "1: actor_etcd_backup_age_seconds 30"], ""),
+        ["late backup"] = (3, [Backup, "1: actor_etcd_backup_age_seconds 61"], "backup_behind 1"),
+        ["failing backup"] = (
+            3,
+            [Backup, "1: actor_etcd_backup_age_seconds 30", "1: actor_etcd_backup_failures_total 4"],
+            "backup_behind 1"),
+        ["incident"] = (3, [Backup, "1: actor_etcd_backup_incident 1"], "backup_incident 1"),
+        ["no backup URL"] = (3, ["3: actor_etcd_backup_enabled 0", Backup], "backup_missing 3"),
+        ["late standby"] = (3, [Standby, "2: actor_etcd_standby_lag_seconds 90"], "standby_behind"),
+        ["diverged standby"] = (3, [Standby, "2: actor_etcd_standby_diverged 1"], "standby_diverged"),
+        ["promoted standby"] = (3, ["2: actor_etcd_standby_lag_seconds 90"], ""),
+        ["certificate for a month"] = (3, [$"2: {Expiry}\"cert-file\"}} 12600000"], ""),
+        ["certificate for a day"] = (3, [$"2: {Expiry}\"cert-file\"}} 1.00864e+07"], "certificate_expiring 2"),
+        ["expired CA"] = (3, [$"2: {Expiry}\"trusted-ca-file\"}} 5"], "certificate_expiring 2"),
+        ["expired peer certificate"] = (
+            3,
+            [$"2: {Expiry}\"peer-cert-file\"}} 5", $"13: {Misses}\"2\"}} 1"],
+            "certificate_expired 2, cut_off 2"),
+        ["mixed releases"] = (3, ["3: actor_etcd_version{version=\"0.6.0\"} 1"], "mixed_releases 3"),
+        ["auth file"] =
+            (3, ["2: actor_etcd_auth_file_superseded 1", "13: actor_etcd_auth_file_superseded 0"], "auth_file 2"),
+        ["no fsync"] = (1, ["1: actor_etcd_unsafe_no_fsync 1"], "no_fsync 1"),
+        ["etcd"] = (3, ["123: etcd"], ""),
+        ["etcd, large file"] = (3, ["123: etcd", "2: etcd_mvcc_db_total_size_in_bytes 900"], "quota 2"),
+        ["etcd, link"] = (3, ["123: etcd", "2: etcd_network_active_peers{Local=\"2\",Remote=\"3\"} 0"], "link_down 23"),
+        ["etcd, slow disk"] = (3, ["123: etcd", "2: fsyncs"], "slow_disk 2"),
+        ["etcd, isolated in a later term"] = (3, ["123: etcd", "3: no leader", "3: later term"], "no_leader 3"),
+    };
+
+    public static TheoryData<string> Names => [.. Cases.Keys];
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public void Reports_give_each_cause_before_its_effects(string name)
+    {
+        var findings = FindingsOf(name);
+        var found = findings.All.Select(static one =>
+            $"{Wording.Label(one.Cause)} {string.Concat(one.Members.Select(static member => member.Id))}".TrimEnd());
+        Assert.Equal(Cases[name].Expected, string.Join(", ", found));
+        Assert.All(findings.All, static one => Assert.Matches(@"docs/\S+\.md|'etcdctl ", one.Next));
+        Assert.All(findings.All, static one => Assert.NotEmpty(one.Evidence));
+        Assert.All(
+            findings.Cluster.Members.Where(static member => !member.Responds),
+            member => Assert.Equal("unknown", findings.StateOf(member)));
+    }
+
+    [Theory]
+    [InlineData("healthy", 0)]
+    [InlineData("one down", 1)]
+    [InlineData("only the caller misses it", 1)]
+    [InlineData("full disk", 1)]
+    [InlineData("alone", 1)]
+    [InlineData("two full disks", 2)]
+    [InlineData("two hung disks", 2)]
+    [InlineData("two down", 2)]
+    [InlineData("all down", 2)]
+    [InlineData("full quota", 2)]
+    public void Verdict_is_that_of_the_worst_finding(string name, int verdict)
+        => Assert.Equal(verdict, (int)FindingsOf(name).Verdict);
+
+    [Fact]
+    public void Certificate_of_the_caller_that_expires_soon_is_found()
+    {
+        var cluster = FindingsOf("healthy").Cluster with { CallerExpiry = Now.AddDays(3) };
+        Assert.Equal("--cert expires in 3 days", Assert.Single(new Findings(cluster).All).Evidence);
+    }
+
+    [Fact]
+    public void Member_that_one_survey_finds_ready_is_ready()
+    {
+        var (troubled, healthy) = (FindingsOf("any other problem").Cluster, FindingsOf("healthy").Cluster);
+        Assert.Empty(new Findings(troubled with { Members = [healthy.Members[0], .. troubled.Members.Skip(1)] }).All);
+    }
+
+    [Fact]
+    public void Causes_and_metrics_are_those_of_the_manual()
+    {
+        var (page, metrics) =
+            (Repository.Read("docs/reference/diagnose.md"), Repository.Read("docs/reference/metrics.md"));
+        Assert.All(Enum.GetValues<Cause>(), cause => Assert.Contains(
+            $"`{Wording.Label(cause)}`", page, StringComparison.Ordinal));
+        var read = Repository.Files("Host/Server/Diagnosis", ".cs")
+            .Concat(Repository.Files("Host/Tools/Diagnose", ".cs"))
+            .SelectMany(static file => Metric().Matches(Repository.Read(file)));
+        Assert.All(read, name => Assert.Contains($"`{name.Groups[1]}`", metrics, StringComparison.Ordinal));
+    }
+
+    private static Findings FindingsOf(string name)
+    {
+        var (count, changes, _) = Cases[name];
+        string[] ChangesOf(int id) =>
+            [.. changes.Select(static one => one.Split(": ", 2)).Where(one => one[0].Contains((char)('0' + id)))
+                .Select(static one => one[1])];
+
+        string Said(int id, string kind)
+            => ChangesOf(id).FirstOrDefault(one => one.StartsWith(kind, StringComparison.Ordinal))?[kind.Length..]
+                ?? "";
+
+        var ids = Enumerable.Range(1, count).ToArray();
+        var survey = new SafeToStopReport(true, "", "", 0, 0, 0, [.. ids.Select(id => new SafeToStopReport.Entry(
+            $"{id}", $"m{id}", false, Said(id, "problem ") == "", Said(id, "problem "), Said(id, "warning ")))]);
+        return new(new ClusterReport([.. ids.Select(id => MemberOf(id, ChangesOf(id), survey))], Now));
+    }
+
+    private static MemberReport MemberOf(int id, string[] changes, SafeToStopReport survey)
+    {
+        var member = new MemberReport((ulong)id, $"m{id}") { IsLearner = changes.Contains("learner") };
+        var hasLeader = !changes.Contains("no leader");
+        var status = new StatusResponse
+        {
+            Leader = hasLeader ? 1u : 0,
+            RaftTerm = changes.Contains("later term") ? 9u : 2,
+        };
+        status.Errors.Add(
+            from change in changes where change.StartsWith("error ", StringComparison.Ordinal) select change[6..]);
+
+        // The first series of a name counts. Everybody is far behind the present commit index, as under load.
+        string[] always =
+        [
+            changes.Contains("etcd")
+                ? "etcd_server_version{server_version=\"3.7.1\"} 1" : "actor_etcd_version{version=\"0.7.0\"} 1",
+            $"etcd_server_has_leader {(hasLeader ? 1 : 0)}",
+            $"etcd_server_is_leader {(hasLeader && id == 1 ? 1 : 0)}",
+            "etcd_server_quota_backend_bytes 1000",
+        ];
+        string[] earlier =
+        [
+            "etcd_server_proposals_committed_total 1000",
+            "etcd_disk_wal_fsync_duration_seconds_count 10", "etcd_disk_wal_fsync_duration_seconds_sum 1",
+            .. RoundTrips(changes, isEarlier: true),
+        ];
+        string[] latest =
+        [
+            .. changes.Where(static one => one.Contains("etcd_", StringComparison.Ordinal)),
+            .. always,
+            .. RoundTrips(changes, isEarlier: false),
+            "etcd_server_proposals_committed_total 90000",
+            $"etcd_server_proposals_applied_total {(changes.Contains("behind") ? 999 : 1000)}",
+            "etcd_disk_wal_fsync_duration_seconds_count 12",
+            $"etcd_disk_wal_fsync_duration_seconds_sum {(changes.Contains("fsyncs") ? 2 : 1)}",
+        ];
+        return changes.Contains("down") ? member with { Error = "refused" }
+            : changes.Contains("no metrics") ? member with { Status = status, Error = "no metrics" }
+            : member with
+            {
+                Status = changes.Contains("no status") ? null : status,
+                Earlier = new(string.Join('\n', earlier), TimeSpan.Zero),
+                Metrics = new(string.Join('\n', latest), TimeSpan.FromSeconds(1)),
+                Readiness = changes.Contains("etcd") ? null : survey,
+            };
+    }
+
+    /// <summary>
+    /// "trips A B C" are the round trips to m3 within 51 ms, within 205 ms, and all. The last ten are new.
+    /// </summary>
+    private static IEnumerable<string> RoundTrips(string[] changes, bool isEarlier) =>
+        from change in changes
+        where change.StartsWith("trips ", StringComparison.Ordinal)
+        from bucket in change.Split(' ').Skip(1).Select(int.Parse).Zip(["0.0512", "0.2048", "+Inf"])
+        select $"{Trips}\"{bucket.Second}\"}} {(isEarlier ? Math.Min(bucket.First, 90) : bucket.First)}";
+
+    [GeneratedRegex("\"((?:actor_)?etcd_\\w+?)(?:_bucket|_count|_sum)?\"")]
+    private static partial Regex Metric();
+}
