@@ -33,7 +33,7 @@ internal static class ConditionFindings
         new(Cause.Recovering, QuorumStanding.Recovering, Reason: null,
             "Keep all other voters running meanwhile: docs/operating/recovery.md#corrupt-lost-or-outdated-data"),
         new(Cause.MemoryQuota, MemberReadiness.LacksMemory, Reason: null,
-            "Raise its memory limit: docs/reference/limits.md#the-memory-quota"),
+            "Raise its memory limit: docs/operating/sizing.md#the-memory-quota"),
         new(Cause.NoLeader, Outage.Isolated.Phrase()!, "isolated", CheckPeers),
         new(Cause.NoLeader, Outage.NoLeader.Phrase()!, "no_leader", CheckPeers) { Measured = MissesLeader },
         new(Cause.Lagging, QuorumStanding.Lagging, "lagging",

@@ -5,7 +5,7 @@ namespace ActorEtcd.Host.Server.Diagnosis;
 /// <summary>Certificates, releases and settings that will cause trouble.</summary>
 internal static class SetUpFindings
 {
-    private const string Renew = "Renew it: docs/operating/deploy.md#renew-the-certificates";
+    private const string Renew = "Renew it: docs/operating/certificates.md#renew-the-certificates";
 
     /// <summary>The threshold of the alert.</summary>
     private const double ValidSecondsMin = 21 * 86400;

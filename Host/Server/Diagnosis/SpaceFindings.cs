@@ -14,7 +14,7 @@ internal static class SpaceFindings
             "Delete keys and compact, or raise --quota-backend-bytes: docs/operating/space.md#free-space"),
         new(Cause.MemoryQuota, "The memory quota",
             static one => one.Value("actor_etcd_memory_quota_used_bytes") / one.Value("actor_etcd_memory_quota_bytes"),
-            "Delete keys and compact, or raise the memory limit: docs/reference/limits.md#the-memory-quota"),
+            "Delete keys and compact, or raise the memory limit: docs/operating/sizing.md#the-memory-quota"),
         new(Cause.PrefixQuota, "The quota of a prefix",
             static one => one.Value("actor_etcd_prefix_quota_max_use_ratio"),
             "Find the prefix with 'etcdctl quota list'."),

@@ -192,7 +192,7 @@ part_cluster() {
   fails "${peer[@]}" --cert cluster/m2/server.pem --key cluster/m2/server-key.pem
 
   before=$(served_certificate)
-  follow_init 'Renew the certificates'
+  follow_init 'Renew the certificates' certificates
   served_certificate | grep -vF "$before"
   expect root:etcd:640 "$(stat -c %U:%G:%a /hosts/10.0.0.1/etc/server-key.pem)"
 
@@ -208,7 +208,7 @@ part_cluster() {
 part_recovery() {
   form_cluster
   follow_init 'Add an application'
-  page backup 'Save a snapshot' 1
+  page continuous-backup 'Save a snapshot' 1
   etcdctl put hello mistake
   systemctl stop host-10.0.0.{1,2,3}
   follow_recover 'Restore a snapshot' 2

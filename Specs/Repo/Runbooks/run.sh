@@ -182,7 +182,7 @@ add_and_replace() {
 
 set_up_backup() {
   page=continuous-backup
-  step 'Continuous backup' 1
+  step 'Back up a cluster' 1
   url=${BACKUP_URL:-$url}
   step 'Set up' 1
   step 'Set up' 2; printed 'is set up' 3
@@ -243,6 +243,7 @@ follow() {
 
 migration() {
   follow etcd
+  page=promotion
   retry step Migrate 1; printed 'Dry run: nothing was changed'
   step Migrate 2; printed 'Promoted at revision'
   step Migrate 3; printed 'is healthy' 3
@@ -258,6 +259,7 @@ migration() {
 disaster() {
   follow actor-etcd
   crash 127.10.0.{1,2,3}
+  page=promotion
   step 'Disaster recovery' 1; printed 'Promoted at revision'
   step 'Disaster recovery' 2
   has /app/size 42
@@ -318,7 +320,7 @@ declared() {
   until etcdctl standby status | grep 'Phase: following'; do sleep 0.5; done
   has_newer_users 127.10.1.1
   crash hosts/127.10.0.*
-  page=standby
+  page=promotion
   step 'Disaster recovery' 1; printed 'Promoted at revision'
   ssh root@127.10.1.1 "sed -i /^ETCD_STANDBY_/d etc/etcd.conf && echo ETCD_AUTH_FILE=/etc/etcd/auth.json >> etc/etcd.conf &&
     systemctl restart actor-etcd"
