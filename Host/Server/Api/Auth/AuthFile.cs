@@ -47,6 +47,9 @@ internal sealed class AuthFile
     /// </summary>
     public ImmutableDictionary<string, string>? AppliedPasswords { get; set; }
 
+    /// <summary>The edit that this process applies: the last one before it reached a quorum.</summary>
+    public AuthFile Started { get => field ?? this; set; }
+
     /// <exception cref="ConfigException">The file is missing or invalid.</exception>
     public static AuthFile Read(string path)
     {

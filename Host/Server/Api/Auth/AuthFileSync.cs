@@ -13,7 +13,7 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 /// first changes something or asks to prune. Until all members support it, ordinary requests make the changes.
 /// </para>
 /// </summary>
-internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt bcrypt, ILogger logger)
+internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt bcrypt, ILogger logger)
 {
     /// <summary>
     /// The refreshes after its start in which a member still applies a file that becomes current. The others may not
@@ -25,7 +25,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
     private bool _wantsRecord;
     private bool _wasOrphaned;
     private int _rollbackChecks;
-    private Bytes _recorded = file.Digest;
+    private Bytes _recorded = source.Started.Digest;
     private string[] _problems = [];
 
     /// <summary>Whether the record has a newer version of this member's file, or of one of its passwords.</summary>
@@ -34,12 +34,14 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         get
         {
             var record = DeclarationRecord.Decode(cluster.Auth.Declarations.Memory);
-            return file.UsersWithPasswords
+            return Started.UsersWithPasswords
                 .Select(user => record.Passwords.GetValueOrDefault(user, DeclarationHistory.Empty))
                 .Append(record.File)
                 .Any(history => history.IsSupersededAt(cluster.Self));
         }
     }
+
+    private AuthFile Started => source.Started;
 
     private DeclarationHistory Files => DeclarationRecord.DecodeFile(cluster.Auth.Declarations.Memory);
 
@@ -50,19 +52,21 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
     public async Task StartAsync()
     {
         await cluster.LinearizeAsync();
-        if (file.AppliedPasswords is not null)
+        if (source.AppliedPasswords is not null)
         {
             return;
         }
 
-        var (passwords, problems) = file.ReadPasswords();
+        source.Started = source.ReadAgain();
+        _recorded = Started.Digest;
+        var (passwords, problems) = Started.ReadPasswords();
         if (!cluster.Auth.IsEnabled && problems is [var problem, ..])
         {
             throw new ConfigException(problem);
         }
 
         Report(problems);
-        _rollbackChecks = await RunAsync(DeclarationStep.Start, file.Digest, passwords) ? 0 : RollbackChecks;
+        _rollbackChecks = await RunAsync(DeclarationStep.Start, Started.Digest, passwords) ? 0 : RollbackChecks;
 
         // This comes last, so that the first client finds its user complete. Every file asks for it, so a superseded
         // one may do it too.
@@ -72,7 +76,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
             Log("enabled auth");
         }
 
-        file.AppliedPasswords = passwords;
+        source.AppliedPasswords = passwords;
     }
 
     /// <summary>
@@ -82,10 +86,10 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
     public async Task RefreshAsync()
     {
         // The paths are those of the edit too: one that it has dropped may get another user's password.
-        var (applied, edit) = (file.AppliedPasswords!, file.ReadAgain());
+        var (applied, edit) = (source.AppliedPasswords!, source.ReadAgain());
         var (passwords, problems) = edit.ReadPasswords();
         Report(problems);
-        var pending = passwords.Keys.Except(file.UsersWithPasswords).ToArray();
+        var pending = passwords.Keys.Except(Started.UsersWithPasswords).ToArray();
         if (!_isRegistered && await MayRegisterAsync(applied, passwords.RemoveRange(pending).Except(applied).Any()))
         {
             await cluster.LinearizeAsync();
@@ -93,9 +97,12 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         }
 
         // Without a record, what only waits for a restart is of no concern.
-        var onDisk = _isRegistered ? edit.Digest : file.Digest;
+        var onDisk = _isRegistered ? edit.Digest : Started.Digest;
         passwords = _isRegistered ? passwords : passwords.RemoveRange(pending);
-        var changed = passwords.Except(applied).ToImmutableDictionary();
+
+        // While an edit was waiting, a user without a password could not get one.
+        var isWithdrawn = onDisk != _recorded && onDisk == Started.Digest;
+        var changed = isWithdrawn ? passwords : passwords.Except(applied).ToImmutableDictionary();
         if (onDisk != _recorded || !changed.IsEmpty)
         {
             await cluster.LinearizeAsync();
@@ -105,10 +112,10 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
                 Log("the file was edited; a member applies it at its next start");
             }
 
-            (file.AppliedPasswords, _recorded) = (applied.SetItems(changed), onDisk);
+            (source.AppliedPasswords, _recorded) = (applied.SetItems(changed), onDisk);
         }
 
-        if (_rollbackChecks > 0 && onDisk == file.Digest && Files.IsCurrentAt(cluster.Self))
+        if (_rollbackChecks > 0 && onDisk == Started.Digest && Files.IsCurrentAt(cluster.Self))
         {
             await cluster.LinearizeAsync();
             await RunAsync(DeclarationStep.Start, onDisk, passwords);
@@ -126,7 +133,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         if (isOrphaned && !_wasOrphaned)
         {
             logger.LogWarning("no member has the current --auth-file, whose users and roles still apply; "
-                + "restart the members with the file that you want");
+                + "to replace it, add an empty role to the file that you want, and restart a member with that");
         }
 
         _wasOrphaned = isOrphaned;
@@ -144,7 +151,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
             // The first file in the record counts as current, which it is not if another has changed the users since.
             await cluster.LinearizeAsync();
             var auth = cluster.Auth;
-            var planner = PlannerOf(file.Digest, applied);
+            var planner = PlannerOf(Started.Digest, applied);
             var (wanted, _) = await planner.PlanAsync(DeclarationStep.Start, auth, [cluster.Self]);
             _wantsRecord = !DeclareUsersRequest.Between(auth, wanted).ChangesAccess;
         }
@@ -153,7 +160,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
     }
 
     private DeclarationPlanner PlannerOf(Bytes onDisk, ImmutableDictionary<string, string> passwords)
-        => new(file, onDisk, passwords, cluster.Self, bcrypt);
+        => new(Started, onDisk, passwords, cluster.Self, bcrypt);
 
     /// <returns>Whether the member's file was the current one.</returns>
     private async Task<bool> RunAsync(DeclarationStep step, Bytes onDisk, ImmutableDictionary<string, string> passwords)
@@ -163,7 +170,7 @@ internal sealed class AuthFileSync(AuthFile file, IAuthCluster cluster, Bcrypt b
         {
             var auth = cluster.Auth;
             var (wanted, warnings) = await planner.PlanAsync(step, auth, [cluster.Self, .. cluster.Members]);
-            if (await TryChangeAsync(auth, wanted, needsRecord: file.Prunes || step != DeclarationStep.Start))
+            if (await TryChangeAsync(auth, wanted, needsRecord: Started.Prunes || step != DeclarationStep.Start))
             {
                 warnings.ForEach(warning => logger.LogWarning("{Warning}", warning));
                 return DeclarationRecord.DecodeFile(wanted.Declarations.Memory).IsCurrentAt(cluster.Self);

@@ -36,8 +36,9 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
             [.. Versions.Select(one => one == known ? held : one with { Members = one.Members.Remove(member) })]);
         var hasMajority = 2 * held.Members.Count > next.Versions.Sum(static version => version.Members.Count);
 
-        // Members that a rollout has not reached yet are a majority too, but their restart is no change.
-        var rollsBack = supersedes && hasMajority && (isChange || next.IsOrphaned);
+        // Members that a rollout has not reached are a majority too, and so are those of a restored cluster with
+        // outdated files. Neither has gone back.
+        var rollsBack = supersedes && isChange && hasMajority;
         return rollsBack ? new(next.Versions.Remove(held).Insert(0, held)) : next;
     }
 

@@ -91,16 +91,10 @@ internal sealed class DeclarationPlanner(
     private DeclarationRecord WithFile(DeclarationRecord record, DeclarationStep step)
     {
         var isUnrecorded = step != DeclarationStep.Reload && record.File.Find(file.Digest) is null;
-        var isEdited = record.File.Find(onDisk)?.Members.Contains(self) != true;
         var files = step == DeclarationStep.Register ? With(record.File, file.Digest, supersedes: false) : record.File;
-        var supersedes = step switch
-        {
-            DeclarationStep.Start => true,
-            DeclarationStep.Reload => isEdited,
 
-            // An edit that waits for a restart is newer than the member's own file, but maybe not than another's.
-            _ => files.IsCurrentAt(self),
-        };
+        // An edit that waits for a restart is newer than the member's own file, but maybe not than another's.
+        var supersedes = step != DeclarationStep.Register || files.IsCurrentAt(self);
         record = record with { File = With(files, onDisk, supersedes) };
         return isUnrecorded || IsCurrent(record) ? WithNames(record) : record;
 

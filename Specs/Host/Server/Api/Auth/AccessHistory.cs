@@ -99,13 +99,14 @@ internal sealed class AccessHistory(string directory, int seed)
                 break;
             case -1:
                 var (file, password) = (Pick(_files), Pick(Passwords));
+                var goesBack = _hosts.Any(each => each.Loaded.GetValueOrDefault("root", password) != password);
                 foreach (var each in _hosts)
                 {
                     await PutBackAsync(each, file, password);
                     Check();
                 }
 
-                Require(_model.Users["root"].Password == password, "a rollback of all hosts is not applied");
+                Require(!goesBack || _model.Users["root"].Password == password, "a rollback of all is not applied");
                 break;
             case < 3:
                 _files.Add(_random.Next(4) == 0 ? Pick(_files) : Edited(Edited(_files[^1])));

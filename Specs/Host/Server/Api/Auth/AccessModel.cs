@@ -151,7 +151,7 @@ internal sealed record AccessModel
         {
             var isChange = Last.GetValueOrDefault(offer.Member, offer.Value) != offer.Value;
             var held = Note(offer).Last.Where(one => offer.Members.Contains(one.Key)).Select(one => one.Value).ToList();
-            return 2 * held.Count(one => one == offer.Value) > held.Count && (isChange || !held.Contains(Current!));
+            return isChange && 2 * held.Count(one => one == offer.Value) > held.Count;
         }
     }
 }

@@ -205,19 +205,50 @@ public sealed class AuthFileSyncSpec : IDisposable
     }
 
     [Fact]
-    public async Task Restored_cluster_applies_a_return_to_an_earlier_file_that_its_snapshot_lacks()
+    public async Task Restored_or_promoted_cluster_whose_members_all_have_outdated_files_keeps_its_users()
     {
-        await StartAsync(1, Pruning);
-        await StartAsync(1, "{'users': {'root': {'passwordFile': 'two'}, 'ci': {'roles': ['root']}}}");
+        await StartAsync(1, Old);
+        await StartAsync(1, "{'prune': true, 'users': {'root': {'passwordFile': 'two'}}}");
         _cluster.Members.Clear();
+        _cluster.Members.AddRange([4UL, 5UL]);
 
-        await StartAsync(4, Pruning);
+        await StartAsync(4, Old);
+        await StartAsync(5, Old);
+        var restarted = await StartAsync(4, Old);
 
-        Assert.Equal((false, true), (_cluster.Auth.Users.ContainsKey("ci"), HasPassword("root", "1")));
+        Assert.Equal((false, true), (_cluster.Auth.Users.ContainsKey("ci"), HasPassword("root", "2")));
+        Assert.True(restarted.IsSuperseded);
     }
 
     [Fact]
-    public async Task Removal_of_the_only_member_with_the_current_file_is_reported_once_and_a_restart_revokes()
+    public async Task Member_that_waited_for_a_quorum_applies_the_file_that_it_has_by_then()
+    {
+        await StartAsync(1, Pruning);
+        var waiting = _cluster.Launch(3, Edit(3, Old));
+        Edit(3, Pruning);
+
+        await waiting.StartAsync();
+
+        Assert.Null(_cluster.Auth.FindUser("ci"));
+    }
+
+    [Fact]
+    public async Task Password_that_arrives_beside_an_edit_is_set_when_the_edit_is_withdrawn()
+    {
+        await StartAsync(1, Pruning);
+        var member = await StartAsync(1, WithApp);
+        Edit(1, WithApp.Replace("{'users'", "{'roles': {'r': []}, 'users'", StringComparison.Ordinal));
+        Write("app", "late");
+        await member.RefreshAsync();
+
+        Edit(1, WithApp);
+        await member.RefreshAsync();
+
+        Assert.True(HasPassword("app", "late"));
+    }
+
+    [Fact]
+    public async Task Removal_of_the_only_member_with_the_current_file_is_reported_once_with_a_remedy()
     {
         var member = await StartAsync(1, Pruning);
         await StartAsync(3, Old);
@@ -229,7 +260,7 @@ public sealed class AuthFileSyncSpec : IDisposable
         await member.RefreshAsync();
         Assert.Single(_cluster.Log.Lines, line => line.Text.StartsWith("no member has", StringComparison.Ordinal));
 
-        await StartAsync(1, Pruning);
+        await StartAsync(1, "{'prune': true, 'users': {'root': {'passwordFile': 'one'}}, 'roles': {'empty': []}}");
         Assert.Null(_cluster.Auth.FindUser("ci"));
     }
 
@@ -246,9 +277,7 @@ public sealed class AuthFileSyncSpec : IDisposable
         await (restarts ? StartAsync(1, Old) : member.RefreshAsync());
 
         Assert.True(HasPassword("root", "rotated"));
-
-        // After a restart, the remaining member's file is the only one that is declared.
-        Assert.Equal(restarts, _cluster.Auth.FindUser("ci") is not null);
+        Assert.Null(_cluster.Auth.FindUser("ci"));
     }
 
     [Fact]

@@ -27,9 +27,12 @@ internal sealed class SimAuthCluster
 
     public RecordedLog Log { get; } = new();
 
+    public AuthFileSync Launch(ulong member, string path)
+        => new(AuthFile.Read(path), new Node(this, new(member)), new Bcrypt(Bcrypt.CostMin), Log);
+
     public async Task<AuthFileSync> StartAsync(ulong member, string path)
     {
-        var sync = new AuthFileSync(AuthFile.Read(path), new Node(this, new(member)), new Bcrypt(Bcrypt.CostMin), Log);
+        var sync = Launch(member, path);
         await sync.StartAsync();
         return sync;
     }
