@@ -174,7 +174,10 @@ internal sealed partial class RemoteBackend : IEtcdBackend
             // Whatever else went wrong, the request may have been applied.
             _ => EtcdError.TimeoutDueToConnectionLost,
         };
-        return new EtcdException(error, failure.Detail);
+
+        // A proxy reports a response that exceeds its limit with the same words as a request.
+        var translated = new EtcdException(error, failure.Detail);
+        return error == EtcdError.RequestTooLarge && !isIdempotent ? translated.WithUnknownOutcome() : translated;
     }
 
     /// <returns>Null for a failure that the caller should see unchanged.</returns>

@@ -71,6 +71,9 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
     /// <summary>Each write of this key asks all instances for a report.</summary>
     public Bytes CallKey => $"{Prefix}call";
 
+    /// <summary>Each instance with seed nodes keeps its address below this prefix while it is in the cluster.</summary>
+    public string UpPrefix => $"{Prefix}up/";
+
     public Akka.Coordination.Lease ResolverLease => _resolverLease;
 
     public TimeSpan LeaseTimeout => _resolverLease.Settings.TimeoutSettings.OperationTimeout;

@@ -103,6 +103,23 @@ public sealed class ClusterMembershipSpec
         Assert.True(up.Task.IsCompleted);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [LongInlineData(true)]
+    public async Task First_seed_node_that_restarts_forms_a_cluster_only_if_no_other_instance_is_up(bool allCrash)
+    {
+        await using var cluster = await StartAsync(includesRemoting: false, "stable-after = 10m", seedCount: 1);
+        var first = cluster.Members[0];
+        await Poll.UntilAsync("the registrations", EtcdCluster.OperationTimeout, async () =>
+            (await first.Etcd.RangeAsync(EtcdRange.Prefix(first.Etcd.Downed!.UpPrefix))).Length == 3);
+        EtcdMember[] victims = allCrash ? [.. cluster.Members] : [first];
+
+        await Task.WhenAll(victims.Select(static victim => victim.KillAsync()));
+        await Task.WhenAll(victims.Select(static victim => victim.StartAsync()));
+
+        await UntilClusterIsAsync(cluster.Members);
+    }
+
     [LongFact]
     public async Task Resolver_without_space_waits_on_the_side_of_the_quorum_and_loses_on_the_other()
     {
@@ -173,11 +190,12 @@ public sealed class ClusterMembershipSpec
         () => all.All(one => one.IsRunning && AkkaCluster.Get(one.System).State.Members is var seen
             && seen.Count == all.Count && seen.All(static member => member.Status == MemberStatus.Up)));
 
-    private async Task<EtcdCluster> StartAsync(bool includesRemoting, string resolver, string other = "")
+    private async Task<EtcdCluster> StartAsync(
+        bool includesRemoting, string resolver, string other = "", int seedCount = 3)
     {
         // Only the specs without real decisions can afford a lease that outlasts any stall.
         var lease = new EtcdLeaseOptions { HeartbeatTimeout = TimeSpan.FromSeconds(includesRemoting ? 10 : 600) };
-        string[] seeds = [.. _ports.Select(static port => $"akka.tcp://test@127.0.0.1:{port}")];
+        string[] seeds = [.. _ports[..seedCount].Select(static port => $"akka.tcp://test@127.0.0.1:{port}")];
         var cluster = await EtcdCluster.StartAsync(new EtcdClusterOptions
         {
             IncludeRemoting = includesRemoting,
