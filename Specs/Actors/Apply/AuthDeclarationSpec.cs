@@ -48,7 +48,7 @@ public sealed class AuthDeclarationSpec
     [Fact]
     public void Declaration_without_root_is_applied_while_auth_is_disabled()
     {
-        _store.Apply(new AuthRequest.Disable());
+        Assert.Equal(EtcdError.None, ErrorOf(new AuthRequest.Disable()));
         Assert.Equal(EtcdError.None, ErrorOf(Declare("second") with { DeletedUsers = ["root"] }));
     }
 
