@@ -37,4 +37,4 @@ body:
       label: State of the cluster
       description: >
         Run `actor-etcd diagnose --bundle bundle.json` with etcdctl's endpoints and credentials, and attach the file.
-        It has the members' names, addresses, versions, status and metrics, but no keys, values or secrets.
+        It has the members' names, addresses, versions, status and metrics, and an arbiter's address and prefix, but no keys, values or secrets.

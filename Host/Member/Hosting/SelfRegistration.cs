@@ -7,7 +7,7 @@ using Akka.Event;
 
 namespace ActorEtcd.Host.Member.Hosting;
 
-/// <summary>Keeps a key with an instance's address in the store, under a lease, until its actor system shuts down.</summary>
+/// <summary>Keeps an instance's address in the store, under a lease, until its actor system shuts down.</summary>
 internal sealed class SelfRegistration(IEtcd etcd, string key, string address, TimeSpan timeToLive, TimeProvider time)
 {
     private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromMilliseconds(500));

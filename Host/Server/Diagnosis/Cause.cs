@@ -33,6 +33,8 @@ internal enum Cause
     NoTolerance,
     Unknown,
     StandbyDiverged,
+    StandbyLoading,
+    StandbyPromoting,
     StandbyBehind,
     BackupIncident,
     BackupBehind,

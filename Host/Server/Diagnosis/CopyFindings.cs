@@ -72,6 +72,24 @@ internal static class CopyFindings
                 "it has stopped following, and may have the only copy of some writes",
                 "Save a snapshot of it first: docs/operating/standby.md#if-the-standby-diverges");
         }
+        else if (cluster.Highest("actor_etcd_standby_loading") > 0)
+        {
+            yield return new(
+                Cause.StandbyLoading,
+                [],
+                "This standby has not finished its first copy.",
+                "it rejects reads until then",
+                "Run 'etcdctl standby status', which shows the progress or the problem.");
+        }
+        else if (cluster.Highest("actor_etcd_standby_promoting") > 0)
+        {
+            yield return new(
+                Cause.StandbyPromoting,
+                [],
+                "A promotion of this standby is running or unfinished.",
+                "it accepts no writes yet, and its source may be fenced",
+                "Finish or abort it: docs/operating/promotion.md#if-a-promotion-fails");
+        }
         else if (lag is > StandbyLagMax and var seconds)
         {
             yield return new(

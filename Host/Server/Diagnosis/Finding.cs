@@ -8,7 +8,8 @@ internal sealed record Finding(
     Cause Cause, IReadOnlyList<MemberReport> Members, string Summary, string Evidence, string Next)
 {
     public Verdict Severity => Cause is Cause.NoResponse or Cause.NoQuorum or Cause.WritesStalled or Cause.NoDiskSpace
-        or Cause.Corrupt or Cause.Fenced or Cause.NoSpace or Cause.StandbyDiverged
+        or Cause.Corrupt or Cause.Fenced or Cause.NoSpace or Cause.StandbyDiverged or Cause.StandbyLoading
+        or Cause.StandbyPromoting
         ? Verdict.NotServing
         : Verdict.AtRisk;
 

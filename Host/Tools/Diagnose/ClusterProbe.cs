@@ -12,6 +12,7 @@ internal sealed class ClusterProbe
     private readonly ClusterClientOptions _options;
     private readonly CancellationToken _deadline;
     private readonly EndpointProbe[] _given;
+    private readonly Dictionary<EndpointProbe, Task<(string? Token, string? Error)>> _logins = [];
     private readonly Task<string?> _token;
     private string? _loginError;
 
@@ -30,7 +31,7 @@ internal sealed class ClusterProbe
 
     private async Task<ClusterReport> AskAsync()
     {
-        await Task.WhenAll(_given.Select(probe => probe.RunAsync(_token, AskOthers)));
+        await Task.WhenAll(_given.Select(AskGivenAsync));
         await Task.WhenAll(_advertised.Select(static other => other.Run).Append(_token));
         EndpointProbe[] advertised = [.. _advertised.Select(static other => other.Probe)];
         foreach (var probe in _given.Concat(advertised))
@@ -55,31 +56,54 @@ internal sealed class ClusterProbe
     /// <summary>One token serves for all members, and a sick one cannot log anybody in.</summary>
     private async Task<string?> LogInAsync()
     {
-        await foreach (var attempt in Task.WhenEach(_given.Select(static probe => probe.LogInAsync())))
+        Array.ForEach(_given, probe => _logins.Add(probe, probe.LogInAsync()));
+        List<string?> errors = [];
+        await foreach (var attempt in Task.WhenEach(_logins.Values))
         {
-            (var token, _loginError) = await attempt;
-            if (_loginError is null)
+            var (token, error) = await attempt;
+            if (token is not null)
             {
                 return token;
             }
+
+            errors.Add(error);
         }
 
+        // A refusal comes before a timeout, and says more.
+        _loginError = errors.Contains(null) ? null : errors[0];
         return null;
     }
 
-    private void AskOthers(MemberListResponse list)
+    // That auth is off holds only for the endpoint that says so, which may belong to another cluster.
+    private async Task<string?> TokenForAsync(EndpointProbe probe)
+        => _logins.TryGetValue(probe, out var own) && await Task.WhenAny(own, _token) == own
+            && await own is (var token, null)
+                ? token
+                : await _token;
+
+    private Task AskGivenAsync(EndpointProbe probe)
     {
+        var token = TokenForAsync(probe);
+        return probe.RunAsync(token, list => AskOthers(list, token));
+    }
+
+    private bool HasTls(ClientEndpoint endpoint) => endpoint.IsSecure ?? _options.Tls is { IsDefault: true };
+
+    private void AskOthers(MemberListResponse list, Task<string?> token)
+    {
+        // The token must not travel in clear text unless the caller has chosen that.
+        var needsTls = _options.Endpoints.Any(HasTls);
         lock (_gate)
         {
             var unidentified = list.Members.Where(member => !_given.Any(probe => probe.Id == member.ID));
             foreach (var endpoint in unidentified.SelectMany(static member => member.ClientURLs)
-                .Select(ClientEndpoint.Parse))
+                .Select(ClientEndpoint.Parse).Where(endpoint => !needsTls || HasTls(endpoint)))
             {
                 var asked = _given.Concat(_advertised.Select(static other => other.Probe));
                 if (!asked.Any(probe => probe.Endpoint.Address.Equals(endpoint.Address)))
                 {
                     var probe = new EndpointProbe(endpoint, _options, _deadline);
-                    _advertised.Add((probe, probe.RunAsync(_token, listed: static _ => { })));
+                    _advertised.Add((probe, probe.RunAsync(token, listed: static _ => { })));
                 }
             }
         }

@@ -85,7 +85,8 @@ internal static class DiagnoseCommand
             await using var file = OwnerOnly.Open(path, new() { Mode = FileMode.Create, Access = FileAccess.Write });
             await file.WriteAsync(DiagnosisJson.Bundle(findings));
             await file.FlushAsync();
-            context.Error($"Saved {path}. It has the members' names and addresses, but no keys, values or secrets.");
+            context.Error($"Saved {path}. It has names and addresses, also an arbiter's address and prefix, "
+                + "but no keys, values or secrets.");
         }
 
         return (int)findings.Verdict;

@@ -121,6 +121,6 @@ internal sealed class MemberRoster
         return string.Join("; ", tried.Select(FailureAt)) is { Length: > 0 } failures ? failures
             : addresses is null
                 ? $"it is not among the endpoints, and listing the members failed: {_responding[0].ListError}"
-            : "it was not asked, because no given endpoint lists a client URL for it";
+            : "it was not asked, because it advertises no client URL, or none with TLS";
     }
 }

@@ -23,6 +23,14 @@ internal static class StandbyMetrics
             "actor_etcd_standby_diverged",
             "Whether the standby has stopped following because the source has, or may have, another history: 1 or 0.",
             () => standby.Status.State?.Phase == StandbyPhase.Diverged ? 1 : 0);
+        registry.GaugeOf(
+            "actor_etcd_standby_loading",
+            "Whether the standby's first copy is incomplete, so that it serves no reads: 1 or 0.",
+            () => standby.Status is { IsActive: true, State: null or { Phase: StandbyPhase.Loading } } ? 1 : 0);
+        registry.GaugeOf(
+            "actor_etcd_standby_promoting",
+            "Whether a promotion is running or unfinished: 1 or 0.",
+            () => standby.Status.State?.Phase == StandbyPhase.Promoting ? 1 : 0);
         registry.CounterOf("actor_etcd_standby_hash_checks_total", "Conclusive comparisons of the store with the source's.", () => standby.Follower?.Comparisons ?? 0);
         registry.CounterOf(
             "actor_etcd_standby_hash_mismatches_total",

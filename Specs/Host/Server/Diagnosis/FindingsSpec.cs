@@ -102,6 +102,8 @@ public sealed partial class FindingsSpec
         ["no backup URL"] = (3, ["3: actor_etcd_backup_enabled 0", Backup], "backup_missing 3"),
         ["late standby"] = (3, [Standby, "2: actor_etcd_standby_lag_seconds 90"], "standby_behind"),
         ["diverged standby"] = (3, [Standby, "2: actor_etcd_standby_diverged 1"], "standby_diverged"),
+        ["loading standby"] = (3, [Standby, "2: actor_etcd_standby_loading 1"], "standby_loading"),
+        ["unfinished promotion"] = (3, [Standby, "2: actor_etcd_standby_promoting 1"], "standby_promoting"),
         ["promoted standby"] = (3, ["2: actor_etcd_standby_lag_seconds 90"], ""),
         ["certificate for a month"] = (3, [$"2: {Expiry}\"cert-file\"}} 12600000"], ""),
         ["certificate for a day"] = (3, [$"2: {Expiry}\"cert-file\"}} 1.00864e+07"], "certificate_expiring 2"),

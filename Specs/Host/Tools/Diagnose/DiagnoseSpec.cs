@@ -117,6 +117,18 @@ public sealed class DiagnoseSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Endpoint_of_another_cluster_without_auth_does_not_cost_the_login()
+    {
+        await StartAsync(["m1"]);
+        await StartAsync(["m2"]);
+        await using var channel = await ConnectAsync();
+        await GuardedServer.AddUserAsync(channel, "admin", "pw", "root");
+        await GuardedServer.EnableAsync(channel);
+        var result = await UntilAsync("other_cluster", Endpoints("m1", "m2"), Patient, "--user=admin:pw");
+        Assert.Contains($":{_ports["m2"].Client} is no member", result.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Member_with_a_port_for_http_is_known_in_part_until_that_is_given()
     {
         var http = $"http://127.0.0.1:{_ports["m2"].Client}";
