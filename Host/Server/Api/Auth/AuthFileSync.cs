@@ -99,10 +99,7 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
         // Without a record, what only waits for a restart is of no concern.
         var onDisk = _isRegistered ? edit.Digest : Started.Digest;
         passwords = _isRegistered ? passwords : passwords.RemoveRange(pending);
-
-        // While an edit was waiting, a user without a password could not get one.
-        var isWithdrawn = onDisk != _recorded && onDisk == Started.Digest;
-        var changed = isWithdrawn ? passwords : passwords.Except(applied).ToImmutableDictionary();
+        var changed = passwords.Except(applied).ToImmutableDictionary();
         if (onDisk != _recorded || !changed.IsEmpty)
         {
             await cluster.LinearizeAsync();

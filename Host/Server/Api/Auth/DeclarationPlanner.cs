@@ -90,13 +90,13 @@ internal sealed class DeclarationPlanner(
 
     private DeclarationRecord WithFile(DeclarationRecord record, DeclarationStep step)
     {
-        var isUnrecorded = step != DeclarationStep.Reload && record.File.Find(file.Digest) is null;
+        var isUnrecorded = record.File.Find(file.Digest) is null;
         var files = step == DeclarationStep.Register ? With(record.File, file.Digest, supersedes: false) : record.File;
 
         // An edit that waits for a restart is newer than the member's own file, but maybe not than another's.
         var supersedes = step != DeclarationStep.Register || files.IsCurrentAt(self);
         record = record with { File = With(files, onDisk, supersedes) };
-        return isUnrecorded || IsCurrent(record) ? WithNames(record) : record;
+        return step != DeclarationStep.Reload && (isUnrecorded || IsCurrent(record)) ? WithNames(record) : record;
 
         DeclarationHistory With(DeclarationHistory history, Bytes digest, bool supersedes)
             => history.Find(digest) is { } known
@@ -117,10 +117,18 @@ internal sealed class DeclarationPlanner(
         {
             // Beside a superseded file, a password is a change only if the member is known to have had another.
             var history = record.Passwords.GetValueOrDefault(name, DeclarationHistory.Empty);
-            var supersedes = step != DeclarationStep.Register && (record.File.IsCurrentAt(self) || history.Knows(self));
-            history = await FindAsync(history, passwords[name]) is { } known
-                ? history.With(self, known, supersedes)
-                : history.WithNew(self, await HashAsync(name, auth), supersedes);
+            var supersedes = step == DeclarationStep.Reload
+                || (step == DeclarationStep.Start && (record.File.IsCurrentAt(self) || history.Knows(self)));
+            if (await FindAsync(history, passwords[name]) is { } known)
+            {
+                history = history.With(self, known, supersedes);
+            }
+            else if (supersedes || step == DeclarationStep.Register || history.Versions.IsEmpty)
+            {
+                // Otherwise it stays unrecorded, so that it is still new when the member gets the current file.
+                history = history.WithNew(self, await HashAsync(name, auth), supersedes);
+            }
+
             record = record with { Passwords = record.Passwords.SetItem(name, history) };
         }
 

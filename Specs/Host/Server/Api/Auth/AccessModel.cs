@@ -60,13 +60,14 @@ internal sealed record AccessModel
         var next = this with { File = isCurrent ? File.Take(offer) : File.Note(offer) };
         if (isCurrent)
         {
-            next = next with { DeclaredNames = DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys) };
-            next = isStart ? next.WithGrants(file) : next;
+            var names = DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys);
+            next = isStart ? (next with { DeclaredNames = names }).WithGrants(file) : next;
             next = passwords.Aggregate(next, (model, one) => model.WithPassword(one.Key, Of(one.Value)));
         }
         else
         {
-            next = passwords.Aggregate(next, (model, one) => model.WithChangedPassword(one.Key, Of(one.Value)));
+            next = passwords.Aggregate(
+                next, (model, one) => model.WithChangedPassword(one.Key, Of(one.Value), isStart));
         }
 
         return next with { DeclaredNames = next.DeclaredNames.Intersect(next.Users.Keys.Concat(next.Roles.Keys)) };
@@ -115,11 +116,17 @@ internal sealed record AccessModel
     }
 
     /// <summary>Beside a superseded file, only a change of a declared password counts.</summary>
-    private AccessModel WithChangedPassword(string user, Offer password)
+    private AccessModel WithChangedPassword(string user, Offer password, bool isStart)
     {
         var history = Passwords.GetValueOrDefault(user, new());
         var isNews = !history.IsStale(password) && password.Value != history.Current;
-        if (!isNews || !history.Last.ContainsKey(password.Member))
+        var isStranger = isStart && !history.Last.ContainsKey(password.Member);
+        if (isStranger && history.Current is not null && !history.Seen.Contains(password.Value))
+        {
+            return this;
+        }
+
+        if (!isNews || isStranger || history.Current is null)
         {
             return this with { Passwords = Passwords.SetItem(user, history.Note(password)) };
         }

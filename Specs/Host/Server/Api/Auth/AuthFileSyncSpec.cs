@@ -233,18 +233,35 @@ public sealed class AuthFileSyncSpec : IDisposable
     }
 
     [Fact]
-    public async Task Password_that_arrives_beside_an_edit_is_set_when_the_edit_is_withdrawn()
+    public async Task Earlier_file_that_is_pushed_and_withdrawn_brings_back_no_password()
     {
+        const string WithoutPassword = "{'users': {'root': {'passwordFile': 'one'}, 'app': {}}}";
+        Write("app", "removed");
+        var running = await StartAsync(1, WithApp);
+        var restarted = await StartAsync(2, WithoutPassword);
+
+        foreach (var pushed in (string[])[WithoutPassword, WithApp, WithoutPassword])
+        {
+            Array.ForEach([1, 2], member => Edit(member, pushed));
+            await restarted.RefreshAsync();
+            await running.RefreshAsync();
+        }
+
+        Assert.False(HasPassword("app", "removed"));
+    }
+
+    [Fact]
+    public async Task New_password_beside_an_earlier_file_applies_once_the_member_has_the_current_file()
+    {
+        await StartAsync(1, Old);
         await StartAsync(1, Pruning);
-        var member = await StartAsync(1, WithApp);
-        Edit(1, WithApp.Replace("{'users'", "{'roles': {'r': []}, 'users'", StringComparison.Ordinal));
-        Write("app", "late");
-        await member.RefreshAsync();
+        Write("one", "fresh");
 
-        Edit(1, WithApp);
-        await member.RefreshAsync();
+        await StartAsync(2, Old);
+        Assert.True(HasPassword("root", "1"));
 
-        Assert.True(HasPassword("app", "late"));
+        await StartAsync(2, Pruning);
+        Assert.True(HasPassword("root", "fresh"));
     }
 
     [Fact]
