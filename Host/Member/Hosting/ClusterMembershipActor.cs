@@ -34,6 +34,9 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    /// <summary>Other deployments may share the store or a copy of it, but not the first seed node.</summary>
+    private string UpPrefix => $"{downed.UpPrefix}{seeds[0].HostPort()}/";
+
     private bool HasJoined => _cluster.State.Members.Any(member => member.UniqueAddress == _cluster.SelfUniqueAddress);
 
     protected override void PreStart()
@@ -108,7 +111,7 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
         }
     }
 
-    private string UpKeyOf(Address instance) => $"{downed.UpPrefix}{instance.HostPort()}";
+    private string UpKeyOf(Address instance) => $"{UpPrefix}{instance.HostPort()}";
 
     // Akka's first seed node forms a cluster of its own unless another seed node responds within seconds.
     private void Join(Address[] instances)
@@ -131,19 +134,19 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
     {
         try
         {
-            var up = await _etcd.RangeAsync(EtcdRange.Prefix(downed.UpPrefix)).ConfigureAwait(false);
+            var up = await _etcd.RangeAsync(EtcdRange.Prefix(UpPrefix)).ConfigureAwait(false);
             var addresses = up.Select(static entry => Address.Parse(entry.ToString()));
             self.Tell(new Found([.. addresses.Where(address => address != _cluster.SelfAddress)]));
         }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.PermissionDenied)
         {
             // Release 0.6.0 needed only single keys, and joined without this one.
-            _log.Warning("WithEtcdClustering cannot read {0}, so it may form a second cluster", downed.UpPrefix);
+            _log.Warning("WithEtcdClustering cannot read {0}, so it may form a second cluster", UpPrefix);
             self.Tell(new Found([]));
         }
         catch (Exception failure)
         {
-            _log.Warning("WithEtcdClustering needs to read {0}, retrying: {1}", downed.UpPrefix, failure.Message);
+            _log.Warning("WithEtcdClustering needs to read {0}, retrying: {1}", UpPrefix, failure.Message);
             self.Tell(new FindLater());
         }
     }
