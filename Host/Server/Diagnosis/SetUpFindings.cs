@@ -55,8 +55,8 @@ internal static class SetUpFindings
                 yield return new(
                     Cause.AuthFile,
                     [member],
-                    $"The auth file of {member.Name} is not the one in force.",
-                    "it reports that another member has applied a different file or password",
+                    $"The auth file of {member.Name} is not the current one.",
+                    "it reports that the cluster has recorded a newer file or password",
                     "Give all members the same files: docs/operating/security.md#members-with-different-files");
             }
 

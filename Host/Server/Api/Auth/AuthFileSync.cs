@@ -106,7 +106,7 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
             await RunAsync(DeclarationStep.Reload, onDisk, changed);
             if (onDisk != _recorded)
             {
-                Log("the file was edited; a member applies it at its next start");
+                Log("recorded an edit of the file; its users and roles change only when a member starts");
             }
 
             (source.AppliedPasswords, _recorded) = (applied.SetItems(changed), onDisk);

@@ -148,7 +148,7 @@ internal sealed class DeclarationPlanner(
             }
             else if (!record.Passwords[user.Name].IsCurrentAt(self))
             {
-                warnings.Add($"the cluster has applied a newer password of the user {user.Name}, which stays; "
+                warnings.Add($"the cluster has recorded a newer password of the user {user.Name}, which stays; "
                     + "put that into this member's password file. To roll back, give most members the earlier one; "
                     + "if that does not help, use a new password");
             }
