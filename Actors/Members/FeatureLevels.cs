@@ -32,6 +32,8 @@ internal sealed class FeatureLevels(FeatureTable table, int inUse, Action<int> p
     /// <summary>Whether a member of release 0.1.0 is connected.</summary>
     public bool HasBaseLevelPeer => _connections.Values.Any(static peer => peer.Supported == FeatureTable.BaseLevel);
 
+    public bool IsConnected(MemberId member) => _connections.Values.Any(peer => peer.Id == member);
+
     /// <summary>
     /// The highest level that every member supports, learners included. A member that is not connected may start with any binary
     /// that is not locked out yet, so it counts as the level in use.

@@ -137,9 +137,9 @@ internal sealed class ClientSurface : IClientSurface
         BackupMetrics.Register(_registry, backup);
         CertificateMetrics.Register(_registry, _options.ClientTls, _options.PeerTls);
         _registry.GaugeOf(
-            "actor_etcd_auth_file_superseded",
-            "Whether the cluster has recorded a newer auth file or password than this member's: 1 or 0.",
-            () => _declared is { IsSuperseded: true } ? 1 : 0);
+            "actor_etcd_auth_file_unapplied",
+            "Whether this member's auth file or one of its passwords is unusable or not the current one: 1 or 0.",
+            () => _declared is { IsUnapplied: true } ? 1 : 0);
         QuotaMetrics.Register(_registry, node);
         StandbyMetrics.Register(_registry, standby);
         _unsent = new UnsentMessages((ExtendedActorSystem)_system, node, _peers);

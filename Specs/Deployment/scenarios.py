@@ -312,15 +312,19 @@ def secured(release):
     login('root').put('/other')
     refuses('authentication failed', Client(release.pod(0).address, trust, 'root', old).put, '/other')
 
+    def project(text):
+        for i in range(3):
+            (release.pod(i).volumes['auth'] / 'db-root.password').write_text(text)
+
     password = release.node.secret('db-root')['password']
-    (release.pod(0).volumes['auth'] / 'db-root.password').write_text('\ufefflive\r\n')
+    project('\ufefflive\r\n')
     until('the new password', lambda: Client(release.pod(1).address, trust, 'root', 'live').keys('/shop/'))
     release.pod(0).execute('etcdctl', 'user', 'list')
     shop = ['--user', 'shop:' + release.node.secret('db-shop')['password']]
     refuses('permission denied', release.pod(0).execute, 'etcdctl', *shop, 'user', 'list')
     release.pod(0).execute('etcdctl', '--password=live', f'--endpoints={NAME}.secured.svc.cluster.local:2379', 'user', 'list')
-    (release.pod(0).volumes['auth'] / 'db-root.password').write_text(password)
-    assert release.check('a password file changes in a running pod', 3) == members
+    project(password)
+    assert release.check('a password file changes in running pods', 3) == members
 
     refuses('in one upgrade', release.apply, replicas=5, auth={**release.values['auth'], 'rootPasswordSecret': 'new'})
 

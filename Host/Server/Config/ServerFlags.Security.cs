@@ -44,8 +44,8 @@ public static partial class ServerFlags
         const string section = "Auth";
         return
         [
-            new("auth-file", FlagKind.Text, "", section, "JSON file of users and roles to apply at the start. "
-                + "The member enables auth before it serves a client, and follows changes of the password files."),
+            new("auth-file", FlagKind.Text, "", section, "JSON file of users and roles. "
+                + "The member enables auth before it serves a client, and applies a change once most members have it."),
             new("auth-token", FlagKind.Text, "simple", section, "Token type: 'simple', or 'jwt,pub-key=<file>,priv-key=<file>,sign-method=<method>,ttl=<duration>'."),
             new("bcrypt-cost", FlagKind.Number, "10", section, "bcrypt cost of password hashes, from 4 to 31; each step doubles the time."),
             new("auth-token-ttl", FlagKind.Number, "300", section, "Lifetime of an unused simple token in seconds."),

@@ -50,13 +50,13 @@ internal static class SetUpFindings
     {
         foreach (var member in cluster.Responding)
         {
-            if (member.Value("actor_etcd_auth_file_superseded") == 1)
+            if (member.Value("actor_etcd_auth_file_unapplied") == 1)
             {
                 yield return new(
                     Cause.AuthFile,
                     [member],
                     $"The auth file of {member.Name} is not the current one.",
-                    "it reports that the cluster has recorded a newer file or password",
+                    "it reports a file or password that is unusable or not applied, and its log says which",
                     "Give all members the same files: docs/operating/security.md#members-with-different-files");
             }
 

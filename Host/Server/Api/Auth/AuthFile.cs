@@ -14,12 +14,13 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 internal sealed class AuthFile
 {
     private readonly Dictionary<string, PasswordFile> _passwordFiles;
-    private readonly (SecretFile File, string Directory) _source;
-    private (string Text, AuthFile File) _latest;
+    private readonly (SecretFile File, string Path) _source;
+    private (string Text, AuthFile File, string? Problem) _latest;
 
-    private AuthFile(SecretFile source, string text, string directory, Dictionary<string, PasswordFile> opened)
+    private AuthFile(SecretFile source, string text, string path, Dictionary<string, PasswordFile> opened)
     {
-        (_source, _latest, _passwordFiles) = ((source, directory), (text, this), opened);
+        (_source, _latest, _passwordFiles) = ((source, path), (text, this, null), opened);
+        var directory = Path.GetDirectoryName(path) ?? "";
         var document = JsonSerializer.Deserialize(text, AuthFileJson.Default.Document) ?? new(null, null);
         Prunes = document.Prune;
         Roles = [.. (document.Roles ?? []).Select(static role => RoleOf(role.Key, role.Value ?? []))];
@@ -42,13 +43,13 @@ internal sealed class AuthFile
     public Bytes Digest { get; }
 
     /// <summary>
-    /// The passwords with which this process has applied the file; null until it has. A node that restarts within the
-    /// process must not apply it again: without a record, that would undo what other members' newer files did.
+    /// Whether this process has enabled auth. A node that restarts within the process must not apply the file again:
+    /// without a record, that would undo what other members' newer files did.
     /// </summary>
-    public ImmutableDictionary<string, string>? AppliedPasswords { get; set; }
+    public bool HasStarted { get; set; }
 
-    /// <summary>The edit that this process applies: the last one before it reached a quorum.</summary>
-    public AuthFile Started { get => field ?? this; set; }
+    /// <inheritdoc cref="DeclarationPlan.Applied"/>
+    public Declaration? Applied { get; set; }
 
     /// <exception cref="ConfigException">The file is missing or invalid.</exception>
     public static AuthFile Read(string path)
@@ -56,10 +57,10 @@ internal sealed class AuthFile
         try
         {
             var source = new SecretFile(path);
-            var file = new AuthFile(source, source.ReadText(), Path.GetDirectoryName(path) ?? "", opened: []);
+            var file = new AuthFile(source, source.ReadText(), path, opened: []);
 
             // A pipe can be read only now.
-            _ = file.ReadPasswords();
+            _ = file.ReadAgain();
             return file;
         }
         catch (Exception failure) when (IsInvalid(failure) || failure is IOException or UnauthorizedAccessException)
@@ -69,21 +70,8 @@ internal sealed class AuthFile
         }
     }
 
-    /// <returns>The last valid password of each user who has had one, and why files are unusable now.</returns>
-    public (ImmutableDictionary<string, string> Passwords, string[] Problems) ReadPasswords()
-    {
-        foreach (var file in _passwordFiles.Values)
-        {
-            file.Refresh();
-        }
-
-        var passwords = Users.Where(static user => user.PasswordFile?.Password is not null)
-            .ToImmutableDictionary(static user => user.Name, static user => user.PasswordFile!.Password!);
-        return (passwords, [.. _passwordFiles.Values.Select(static file => file.Problem).OfType<string>()]);
-    }
-
-    /// <summary>The file as it is now. While it is unusable, its last valid edit.</summary>
-    public AuthFile ReadAgain()
+    /// <returns>The last valid content of the file and of each password file, and why files are unusable now.</returns>
+    public (Declaration Declared, string[] Problems) ReadAgain()
     {
         if (_source.File.ReadText() is var text && text != _latest.Text)
         {
@@ -91,15 +79,24 @@ internal sealed class AuthFile
             {
                 // A pipe cannot be read again.
                 var pipes = _latest.File._passwordFiles.Where(static one => one.Value.IsPipe).ToDictionary();
-                _latest = (text, new AuthFile(_source.File, text, _source.Directory, pipes));
+                _latest = (text, new AuthFile(_source.File, text, _source.Path, pipes), null);
             }
             catch (Exception failure) when (IsInvalid(failure))
             {
-                _latest.Text = text;
+                _latest = (text, _latest.File, $"{_source.Path}: {failure.Message}");
             }
         }
 
-        return _latest.File;
+        var passwordFiles = _latest.File._passwordFiles.Values;
+        foreach (var file in passwordFiles)
+        {
+            file.Refresh();
+        }
+
+        var passwords = _latest.File.Users.Where(static user => user.PasswordFile?.Password is not null)
+            .ToImmutableDictionary(static user => user.Name, static user => user.PasswordFile!.Password!);
+        var problems = passwordFiles.Select(static file => file.Problem).Prepend(_latest.Problem).OfType<string>();
+        return (new(_latest.File, passwords), [.. problems]);
     }
 
     private static bool IsInvalid(Exception failure)

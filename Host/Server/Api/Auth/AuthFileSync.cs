@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Messages;
@@ -7,201 +6,123 @@ using Microsoft.Extensions.Logging;
 namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>
-/// Applies one member's auth file to the cluster. Members may do this concurrently, and after a crash.
+/// Carries out the plans for one member's auth file. Members may do this concurrently, and after a crash.
 /// <para>
 /// The record needs a feature level, and an upgrade alone must not put that in use. So the record begins when a file
-/// first changes something or asks to prune. Until all members support it, ordinary requests make the changes.
+/// first changes, changes something or asks to prune. Until all members support it, ordinary requests make the changes.
 /// </para>
 /// </summary>
 internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt bcrypt, ILogger logger)
 {
-    /// <summary>
-    /// The refreshes after its start in which a member still applies a file that becomes current. The others may not
-    /// have recorded their part of a rollback yet.
-    /// </summary>
-    public const int RollbackChecks = 3;
+    /// <summary>The refreshes in which a member that has just started expects the others to connect.</summary>
+    public const int RefreshesToConnect = 3;
 
-    private bool _isRegistered;
+    /// <summary>The refreshes after which a connected member that has recorded no file counts as having none.</summary>
+    public const int RefreshesToRecord = 10;
+
+    private readonly PasswordHashes _hashes = new(bcrypt);
+    private Dictionary<MemberId, long> _recordsSince = [];
+    private long _refreshes;
     private bool _wantsRecord;
-    private bool _wasOrphaned;
-    private int _rollbackChecks;
-    private Bytes _recorded = source.Started.Digest;
-    private string[] _problems = [];
+    private volatile string[] _problems = [];
+    private volatile string[] _obstacles = [];
 
-    /// <summary>Whether the record has a newer version of this member's file, or of one of its passwords.</summary>
-    public bool IsSuperseded
-    {
-        get
-        {
-            var record = DeclarationRecord.Decode(cluster.Auth.Declarations.Memory);
-            return Started.UsersWithPasswords
-                .Select(user => record.Passwords.GetValueOrDefault(user, DeclarationHistory.Empty))
-                .Append(record.File)
-                .Any(history => history.IsSupersededAt(cluster.Self));
-        }
-    }
-
-    private AuthFile Started => source.Started;
-
-    private DeclarationHistory Files => DeclarationRecord.DecodeFile(cluster.Auth.Declarations.Memory);
+    /// <summary>Whether the member's file or one of its passwords is unusable, or not the current one.</summary>
+    public bool IsUnapplied => _problems.Length + _obstacles.Length > 0;
 
     private bool HasRecord => !cluster.Auth.Declarations.IsEmpty;
 
-    /// <summary>Applies the file, unless this process has done so, and enables auth.</summary>
-    /// <exception cref="ConfigException">Auth is disabled, and a password file is unusable.</exception>
+    /// <summary>Records and applies the files, unless this process has done so, and enables auth.</summary>
+    /// <exception cref="ConfigException">Auth is disabled, and a file is unusable.</exception>
     public async Task StartAsync()
     {
         await cluster.LinearizeAsync();
-        if (source.AppliedPasswords is not null)
+        if (source.HasStarted)
         {
             return;
         }
 
-        source.Started = source.ReadAgain();
-        _recorded = Started.Digest;
-        var (passwords, problems) = Started.ReadPasswords();
+        var (declared, problems) = source.ReadAgain();
         if (!cluster.Auth.IsEnabled && problems is [var problem, ..])
         {
             throw new ConfigException(problem);
         }
 
         Report(problems);
-        _rollbackChecks = await RunAsync(DeclarationStep.Start, Started.Digest, passwords) ? 0 : RollbackChecks;
+        var applied = await SyncAsync(declared, applied: null);
 
-        // This comes last, so that the first client finds its user complete. Every file asks for it, so a superseded
-        // one may do it too.
+        // This comes last, so that the first client finds its user complete. Every file asks for it, so one that does
+        // not apply may do it too.
         if (!cluster.Auth.IsEnabled)
         {
             await cluster.SubmitAsync(new AuthRequest.Enable());
             Log("enabled auth");
         }
 
-        source.AppliedPasswords = passwords;
+        (source.Applied, source.HasStarted) = (applied, true);
     }
 
-    /// <summary>
-    /// Applies changed password files, and adds the member to a record that began after its start. It also records an
-    /// edited file: a version that only waits for a restart must not pass for a new one after a later change.
-    /// </summary>
+    /// <summary>Records changed files, and applies what most members have by now.</summary>
     public async Task RefreshAsync()
     {
-        // The paths are those of the edit too: one that it has dropped may get another user's password.
-        var (applied, edit) = (source.AppliedPasswords!, source.ReadAgain());
-        var (passwords, problems) = edit.ReadPasswords();
+        _refreshes++;
+        _recordsSince = cluster.Members.Where(member => HasRecord && cluster.IsConnected(member))
+            .ToDictionary(static member => member, member => _recordsSince.GetValueOrDefault(member, _refreshes));
+        var (declared, problems) = source.ReadAgain();
         Report(problems);
-        var pending = passwords.Keys.Except(Started.UsersWithPasswords).ToArray();
-        if (!_isRegistered && await MayRegisterAsync(applied, passwords.RemoveRange(pending).Except(applied).Any()))
-        {
-            await cluster.LinearizeAsync();
-            await RunAsync(DeclarationStep.Register, edit.Digest, applied);
-        }
+        source.Applied = await SyncAsync(declared, source.Applied);
+        _hashes.KeepOnly(declared.Passwords.Concat(source.Applied?.Passwords ?? []));
+    }
 
-        // Without a record, what only waits for a restart is of no concern.
-        var onDisk = _isRegistered ? edit.Digest : Started.Digest;
-        passwords = _isRegistered ? passwords : passwords.RemoveRange(pending);
-        var changed = passwords.Except(applied).ToImmutableDictionary();
-        if (onDisk != _recorded || !changed.IsEmpty)
+    /// <returns>What the member has applied afterwards.</returns>
+    private async Task<Declaration?> SyncAsync(Declaration declared, Declaration? applied)
+    {
+        var planner = new DeclarationPlanner(declared, applied, cluster.Self, _hashes);
+        _wantsRecord |= declared.File.Prunes || (applied is not null && applied.File.Digest != declared.File.Digest);
+
+        // Only a plan that changes something needs a quorum, and is made again from the latest state.
+        for (var isLinearized = false; ; isLinearized = true)
         {
-            await cluster.LinearizeAsync();
-            await RunAsync(DeclarationStep.Reload, onDisk, changed);
-            if (onDisk != _recorded)
+            var auth = cluster.Auth;
+            var records = !auth.Declarations.IsEmpty || (_wantsRecord && cluster.SupportsRecord);
+            var plan = await planner.PlanAsync(auth, records ? Members() : DeclaringMembers.Alone(cluster.Self));
+            var request = DeclareUsersRequest.Between(auth, plan.Auth);
+            var isDone = !request.ChangesAccess && !(records && plan.Auth.Declarations != auth.Declarations);
+            if (!isDone && isLinearized)
             {
-                Log("recorded an edit of the file; its users and roles change only when a member starts");
+                _wantsRecord = true;
+                if (!records && auth.IsEnabled && !cluster.SupportsRecord && _refreshes < RefreshesToConnect)
+                {
+                    return applied;
+                }
+
+                var changes = AuthChanges.Between(auth, plan.Auth);
+                isDone = await (records ? TryChangeAsync(request, changes) : TryChangeWithoutRecordAsync(changes));
             }
 
-            (source.AppliedPasswords, _recorded) = (applied.SetItems(changed), onDisk);
-        }
-
-        if (_rollbackChecks > 0 && onDisk == Started.Digest && Files.IsCurrentAt(cluster.Self))
-        {
-            await cluster.LinearizeAsync();
-            await RunAsync(DeclarationStep.Start, onDisk, passwords);
-            _rollbackChecks = 0;
-        }
-
-        _rollbackChecks = Math.Max(0, _rollbackChecks - 1);
-        WarnIfOrphaned();
-    }
-
-    // A rollback that removes the only member with the new file restarts no other one.
-    private void WarnIfOrphaned()
-    {
-        var isOrphaned = Files.Trimmed([cluster.Self, .. cluster.Members], versionsKept: 1).IsOrphaned;
-        if (isOrphaned && !_wasOrphaned)
-        {
-            logger.LogWarning("no member has the current --auth-file, whose users and roles still apply; "
-                + "to replace it, add an empty role to the file that you want, and restart a member with that");
-        }
-
-        _wasOrphaned = isOrphaned;
-    }
-
-    private async Task<bool> MayRegisterAsync(ImmutableDictionary<string, string> applied, bool hasChange)
-    {
-        if (HasRecord || !cluster.SupportsRecord)
-        {
-            return HasRecord;
-        }
-
-        if (_wantsRecord && !hasChange)
-        {
-            // The first file in the record counts as current, which it is not if another has changed the users since.
-            await cluster.LinearizeAsync();
-            var auth = cluster.Auth;
-            var planner = PlannerOf(Started.Digest, applied);
-            var (wanted, _) = await planner.PlanAsync(DeclarationStep.Start, auth, [cluster.Self]);
-            _wantsRecord = !DeclareUsersRequest.Between(auth, wanted).ChangesAccess;
-        }
-
-        return _wantsRecord || hasChange;
-    }
-
-    private DeclarationPlanner PlannerOf(Bytes onDisk, ImmutableDictionary<string, string> passwords)
-        => new(Started, onDisk, passwords, cluster.Self, bcrypt);
-
-    /// <returns>Whether the member's file was the current one.</returns>
-    private async Task<bool> RunAsync(DeclarationStep step, Bytes onDisk, ImmutableDictionary<string, string> passwords)
-    {
-        var planner = PlannerOf(onDisk, passwords);
-        while (true)
-        {
-            var auth = cluster.Auth;
-            var (wanted, warnings) = await planner.PlanAsync(step, auth, [cluster.Self, .. cluster.Members]);
-            if (await TryChangeAsync(auth, wanted, needsRecord: Started.Prunes || step != DeclarationStep.Start))
+            if (isDone)
             {
-                warnings.ForEach(warning => logger.LogWarning("{Warning}", warning));
-                return DeclarationRecord.DecodeFile(wanted.Declarations.Memory).IsCurrentAt(cluster.Self);
+                plan.Warnings.AddRange(plan.Obstacles.Except(_obstacles));
+                plan.Warnings.ForEach(warning => logger.LogWarning("{Warning}", warning));
+                _obstacles = plan.Obstacles;
+                return plan.Applied;
             }
 
             await cluster.LinearizeAsync();
         }
     }
+
+    private DeclaringMembers Members() => new(
+        [cluster.Self, .. cluster.Members],
+        [cluster.Self, .. cluster.Members.Where(cluster.IsConnected)],
+        [.. _recordsSince.Where(one => _refreshes - one.Value >= RefreshesToRecord).Select(static one => one.Key)]);
 
     /// <returns>False if another change came first.</returns>
-    private async Task<bool> TryChangeAsync(AuthState auth, AuthState wanted, bool needsRecord)
+    private async Task<bool> TryChangeAsync(DeclareUsersRequest request, List<(AuthRequest, string Done)> changes)
     {
-        var request = DeclareUsersRequest.Between(auth, wanted);
-        var changes = AuthChanges.Between(auth, wanted);
-        _wantsRecord |= needsRecord || request.ChangesAccess;
-        if (auth.Declarations.IsEmpty && !(_wantsRecord && cluster.SupportsRecord))
-        {
-            if (auth.IsEnabled && request.ChangesAccess)
-            {
-                logger.LogWarning(
-                    "the cluster cannot record this change of --auth-file, because a member is disconnected or older "
-                    + "than 0.7.0; give each member this file and its passwords before it next starts, or it brings "
-                    + "back its own");
-            }
-
-            return await TryChangeWithoutRecordAsync(changes);
-        }
-
         try
         {
-            if (request.ChangesAccess || wanted.Declarations != auth.Declarations)
-            {
-                await cluster.SubmitAsync(request);
-            }
+            await cluster.SubmitAsync(request);
         }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.AuthOldRevision)
         {
@@ -209,12 +130,24 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
         }
 
         changes.ForEach(change => Log(change.Done));
-        _isRegistered = true;
         return true;
     }
 
+    /// <returns>False if the record has begun, or can begin now.</returns>
     private async Task<bool> TryChangeWithoutRecordAsync(List<(AuthRequest Request, string Done)> changes)
     {
+        if (cluster.SupportsRecord)
+        {
+            return false;
+        }
+
+        if (cluster.Auth.IsEnabled)
+        {
+            logger.LogWarning(
+                "the cluster cannot record this change of --auth-file, because a member is disconnected or older than "
+                + "0.7.0; until all are connected and upgraded, any member that starts applies its own files");
+        }
+
         foreach (var (request, done) in changes)
         {
             if (HasRecord)
@@ -233,7 +166,7 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
     {
         foreach (var problem in problems.Except(_problems))
         {
-            logger.LogWarning("--auth-file leaves a password unchanged until its file is usable: {Reason}", problem);
+            logger.LogWarning("--auth-file ignores a file until that is usable: {Reason}", problem);
         }
 
         _problems = problems;

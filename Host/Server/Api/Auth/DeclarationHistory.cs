@@ -3,61 +3,66 @@ using System.Collections.Immutable;
 namespace ActorEtcd.Host.Server.Api.Auth;
 
 /// <summary>
-/// The versions that the auth file or one password has had: the current one, then the superseded.
+/// The versions of the auth file or of one password: the current one, then the superseded, then the pending.
 /// <para>
-/// Nothing tells one member's rollback from a stale host: neither its last version, nor the times of its files. So one
-/// member's word counts only for a version that no member has ever had, and an earlier one needs a majority.
+/// Nothing tells one member's change from a stale host or a wrong copy: neither its last version, nor the times of its
+/// files. So one member's word never counts, and a version becomes current only when most members have it.
 /// </para>
 /// </summary>
 internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versions)
 {
     public static readonly DeclarationHistory Empty = new([]);
 
-    /// <summary>Empty if there is no version.</summary>
-    public Bytes Current => Versions is [var current, ..] ? current.Fingerprint : Bytes.Empty;
+    /// <summary>Empty if no version has become current yet.</summary>
+    public Bytes Current => Versions is [{ IsPending: false } current, ..] ? current.Fingerprint : Bytes.Empty;
 
-    /// <summary>Whether no member has the current version: they were removed, or the cluster was restored.</summary>
-    public bool IsOrphaned => Versions is [{ Members.IsEmpty: true }, ..];
+    public DeclaredVersion? HeldBy(MemberId member) => Versions.FirstOrDefault(one => one.Members.Contains(member));
 
-    public bool IsCurrentAt(MemberId member) => Versions is [var current, ..] && current.Members.Contains(member);
-
-    public bool IsSupersededAt(MemberId member) => Knows(member) && !IsCurrentAt(member);
-
-    public bool Knows(MemberId member) => Versions.Any(version => version.Members.Contains(member));
-
-    public DeclaredVersion? Find(Bytes fingerprint) => Versions.FirstOrDefault(one => one.Fingerprint == fingerprint);
-
-    /// <summary>Records that the member has one of the versions.</summary>
-    public DeclarationHistory With(MemberId member, DeclaredVersion known, bool supersedes)
+    /// <summary>Records that a member has a version, which becomes current if that completes a majority.</summary>
+    /// <param name="isKnown">Whether the member has recorded files before.</param>
+    public DeclarationHistory Offer(MemberId member, Bytes fingerprint, bool isKnown, DeclaringMembers members)
     {
-        var isChange = Knows(member) && !known.Members.Contains(member);
-        var held = known with { Members = known.Members.Add(member) };
-        var next = new DeclarationHistory(
-            [.. Versions.Select(one => one == known ? held : one with { Members = one.Members.Remove(member) })]);
-        var hasMajority = 2 * held.Members.Count > next.Versions.Sum(static version => version.Members.Count);
+        var next = With(member, fingerprint);
+        var held = next.HeldBy(member)!;
 
-        // Members that a rollout has not reached are a majority too, and so are those of a restored cluster with
-        // outdated files. Neither has gone back.
-        var rollsBack = supersedes && isChange && hasMajority;
-        return rollsBack ? new(next.Versions.Remove(held).Insert(0, held)) : next;
+        // The members of a restored cluster with outdated files are a majority too, but none of them has gone back.
+        var goesBack = isKnown && HeldBy(member)?.Fingerprint != fingerprint;
+        return (held.IsPending || goesBack) && members.IsMajority(held.Members) ? next.Adopt(held) : next;
     }
 
-    /// <summary>Records that the member has a new version. The first version is always the current one.</summary>
-    public DeclarationHistory WithNew(MemberId member, Bytes fingerprint, bool supersedes)
-    {
-        var added = new DeclaredVersion(fingerprint, []);
-        var position = supersedes || Versions.IsEmpty ? 0 : 1;
-        return new DeclarationHistory(Versions.Insert(position, added)).With(member, added, supersedes: false);
-    }
+    /// <summary>Records a version that the member has applied. It is current unless another one is.</summary>
+    public DeclarationHistory WithApplied(MemberId member, Bytes fingerprint)
+        => With(member, fingerprint) is var next && Current.IsEmpty ? next.Adopt(next.HeldBy(member)!) : next;
+
+    public DeclarationHistory Without(MemberId member) => Keeping(holders => holders.Remove(member));
 
     /// <summary>Forgets removed members, and then the oldest versions that no member has.</summary>
     public DeclarationHistory Trimmed(IEnumerable<MemberId> members, int versionsKept) => new(
     [
-        .. Versions.Select(version => version with { Members = version.Members.Intersect(members) })
+        .. Keeping(holders => holders.Intersect(members)).Versions
             .Where((version, age) => age < versionsKept || !version.Members.IsEmpty),
+    ]);
+
+    private DeclarationHistory With(MemberId member, Bytes fingerprint)
+    {
+        var versions = Without(member).Versions;
+        return new(versions.FirstOrDefault(one => one.Fingerprint == fingerprint) is { } known
+            ? versions.Replace(known, known with { Members = known.Members.Add(member) })
+            : versions.Add(new(fingerprint, [member], IsPending: true)));
+    }
+
+    private DeclarationHistory Adopt(DeclaredVersion version)
+        => new(Versions.Remove(version).Insert(0, version with { IsPending = false }));
+
+    // A pending version that nobody has is forgotten, so that it still counts as new if it comes again.
+    private DeclarationHistory Keeping(Func<ImmutableSortedSet<MemberId>, ImmutableSortedSet<MemberId>> holders) => new(
+    [
+        .. Versions.Select(version => version with { Members = holders(version.Members) })
+            .Where(static version => !(version.IsPending && version.Members.IsEmpty)),
     ]);
 }
 
 /// <param name="Fingerprint">The digest of an auth file, or the bcrypt hash of a password.</param>
 /// <param name="Members">Those that had this version last.</param>
-internal sealed record DeclaredVersion(Bytes Fingerprint, ImmutableSortedSet<MemberId> Members);
+/// <param name="IsPending">Whether it has never been the current one.</param>
+internal sealed record DeclaredVersion(Bytes Fingerprint, ImmutableSortedSet<MemberId> Members, bool IsPending);

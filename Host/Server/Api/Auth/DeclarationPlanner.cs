@@ -1,205 +1,145 @@
 using System.Collections.Immutable;
 using ActorEtcd.Auth;
+using Login = System.Collections.Generic.KeyValuePair<string, string>;
 
 namespace ActorEtcd.Host.Server.Api.Auth;
 
-/// <summary>Why a member compares its auth file with the cluster's users.</summary>
-internal enum DeclarationStep
-{
-    /// <summary>The member starts, and applies everything that is not superseded.</summary>
-    Start,
+/// <param name="Auth">The new state, which shares what is unchanged.</param>
+/// <param name="Applied">What the member has then applied of the current file; null if nothing.</param>
+/// <param name="Obstacles">Why the member's file or passwords are not the current ones.</param>
+/// <param name="Warnings">What else the operator should know about the new state.</param>
+internal sealed record DeclarationPlan(AuthState Auth, Declaration? Applied, string[] Obstacles, List<string> Warnings);
 
-    /// <summary>The member applied its file before the cluster kept a record. It only adds itself to that.</summary>
-    Register,
-
-    /// <summary>Files have changed under the running member. It records that, and applies only passwords.</summary>
-    Reload,
-}
-
-/// <summary>Decides what one member's auth file makes of the users, the roles and their record.</summary>
-/// <param name="file">The file with which the member started.</param>
-/// <param name="onDisk">The digest of the file as it is now.</param>
-/// <param name="passwords">The passwords that the step concerns, by user.</param>
+/// <summary>
+/// Decides what one member's auth file makes of the users, the roles and their record. The member records what it has,
+/// and applies each version once, when that is the current one and most members have it.
+/// </summary>
 internal sealed class DeclarationPlanner(
-    AuthFile file, Bytes onDisk, ImmutableDictionary<string, string> passwords, MemberId self, Bcrypt bcrypt)
+    Declaration declared, Declaration? applied, MemberId self, PasswordHashes hashes)
 {
-    // A conflict with another member repeats the plan, which must then be quick.
-    private readonly Dictionary<(Bytes Hash, string Password), bool> _comparisons = [];
-    private readonly Dictionary<string, Bytes> _hashes = [];
-
-    /// <returns>The new state, which shares what is unchanged, and what the operator should know about it.</returns>
-    public async Task<(AuthState Auth, List<string> Warnings)> PlanAsync(
-        DeclarationStep step, AuthState auth, MemberId[] members)
+    public async Task<DeclarationPlan> PlanAsync(AuthState auth, DeclaringMembers members)
     {
+        var stored = DeclarationRecord.Decode(auth.Declarations.Memory).Trimmed(members.All);
+        var before = await WithAppliedAsync(stored, auth);
+        before = before with
+        {
+            MembersWithoutFile = before.MembersWithoutFile.Union(members.Settled).Remove(self)
+                .Except(before.File.Versions.SelectMany(static version => version.Members)),
+        };
+
+        // Clients wait for the first users, and until then there is no access to protect.
+        var isFirst = !auth.IsEnabled && before.File.Current.IsEmpty;
+        var counted = isFirst ? DeclaringMembers.Alone(self) : members.Except(before.MembersWithoutFile);
+        var record = await WithOfferAsync(before, auth, counted);
+
         List<string> warnings = [];
-        var before = DeclarationRecord.Decode(auth.Declarations.Memory).Trimmed(members);
-        var record = await WithPasswordsAsync(WithFile(before, step), auth, step);
-        var isCurrent = IsCurrent(record);
-        warnings.AddRange(Rollbacks(before, record));
-        if (!record.File.IsCurrentAt(self) && step != DeclarationStep.Register)
+        var now = applied?.File.Digest == record.File.Current ? applied : null;
+        var isFileInForce = IsInForce(record.File);
+        if (isFileInForce && (now is null || before.File.Current != record.File.Current))
         {
-            warnings.Add("the cluster has recorded a newer --auth-file, so this member applies only changed passwords; "
-                + "give it the current file. To roll back, give most members the earlier file and restart one; "
-                + "if this warning stays, add an empty role, which makes it a new file");
+            (record, now) = (record.WithNames(declared.File), new(declared.File, []));
+            auth = DeclaredGrants.Apply(declared.File, record, auth);
+            warnings.AddRange(DeclaredGrants.Leftovers(declared.File, record, auth));
         }
 
-        if (isCurrent && step == DeclarationStep.Start)
+        foreach (var login in declared.Passwords.Where(login => IsInForce(record.PasswordsOf(login.Key))))
         {
-            auth = DeclaredGrants.Apply(file, record, auth);
-            warnings.AddRange(DeclaredGrants.Leftovers(file, record, auth));
-        }
-
-        if (step != DeclarationStep.Register)
-        {
-            // A leaked password must be replaceable at any member. But only the current file gives a user one.
-            var changed = passwords.Keys.Where(name => isCurrent || IsReplaced(name));
-            auth = await SetPasswordsAsync(changed, record, auth, warnings);
-        }
-        else if (!record.File.IsCurrentAt(self) || passwords.Keys.Any(IsSuperseded))
-        {
-            // Nothing tells which is newer: that member may have returned with files from before a change.
-            warnings.Add("the record of auth files began with another member's --auth-file or passwords, which differ "
-                + "from this member's and now apply; if they are outdated, give that member the current ones and "
-                + "restart it, and otherwise do so for this member");
-        }
-
-        return (auth.WithDeclarations(Trimmed(record, auth, members).Encode()), warnings);
-
-        bool IsSuperseded(string name) => record.Passwords[name].IsSupersededAt(self);
-
-        bool IsReplaced(string name) => before.Users.Contains(name)
-            && auth.FindUser(name) is { PasswordHash.IsEmpty: false }
-            && before.Passwords.TryGetValue(name, out var history)
-            && history.Current != record.Passwords[name].Current;
-    }
-
-    private static IEnumerable<string> Rollbacks(DeclarationRecord before, DeclarationRecord after)
-    {
-        return before.Passwords
-            .Where(one => IsRolledBack(one.Value, after.Passwords[one.Key]))
-            .Select(static one => $"password of the user {one.Key}")
-            .Concat(IsRolledBack(before.File, after.File) ? ["--auth-file"] : [])
-            .Select(static what => $"most members have an earlier {what}, which is therefore the current one again");
-
-        static bool IsRolledBack(DeclarationHistory before, DeclarationHistory after)
-            => before.Current != after.Current && before.Find(after.Current) is not null;
-    }
-
-    /// <summary>Whether the member started with the current file, and still has it.</summary>
-    private bool IsCurrent(DeclarationRecord record) => record.File.IsCurrentAt(self) && onDisk == file.Digest;
-
-    private DeclarationRecord WithFile(DeclarationRecord record, DeclarationStep step)
-    {
-        var isUnrecorded = record.File.Find(file.Digest) is null;
-        var files = step == DeclarationStep.Register ? With(record.File, file.Digest, supersedes: false) : record.File;
-
-        // An edit that waits for a restart is newer than the member's own file, but maybe not than another's.
-        var supersedes = step != DeclarationStep.Register || files.IsCurrentAt(self);
-        record = record with { File = With(files, onDisk, supersedes) };
-        return step != DeclarationStep.Reload && (isUnrecorded || IsCurrent(record)) ? WithNames(record) : record;
-
-        DeclarationHistory With(DeclarationHistory history, Bytes digest, bool supersedes)
-            => history.Find(digest) is { } known
-                ? history.With(self, known, supersedes)
-                : history.WithNew(self, digest, supersedes);
-    }
-
-    private DeclarationRecord WithNames(DeclarationRecord record) => record with
-    {
-        Users = record.Users.Union(file.Users.Select(static user => user.Name)),
-        Roles = record.Roles.Union(file.Roles.Select(static role => role.Name)),
-    };
-
-    private async Task<DeclarationRecord> WithPasswordsAsync(
-        DeclarationRecord record, AuthState auth, DeclarationStep step)
-    {
-        foreach (var name in passwords.Keys)
-        {
-            // Beside a superseded file, a password is a change only if the member is known to have had another.
-            var history = record.Passwords.GetValueOrDefault(name, DeclarationHistory.Empty);
-            var supersedes = step == DeclarationStep.Reload
-                || (step == DeclarationStep.Start && (record.File.IsCurrentAt(self) || history.Knows(self)));
-            if (await FindAsync(history, passwords[name]) is { } known)
+            // A leaked password must be replaceable beside any file. But only the current file gives a user one.
+            var isReplaced = before.PasswordsOf(login.Key).Current != record.PasswordsOf(login.Key).Current
+                && record.Users.Contains(login.Key)
+                && auth.FindUser(login.Key) is { PasswordHash.IsEmpty: false };
+            if (isReplaced || (isFileInForce && !now!.Passwords.Contains(login)))
             {
-                history = history.With(self, known, supersedes);
+                auth = await WithPasswordAsync(auth, login, warnings);
+                now = now is null ? null : now with { Passwords = now.Passwords.SetItem(login.Key, login.Value) };
             }
-            else if (supersedes || step == DeclarationStep.Register || history.Versions.IsEmpty)
-            {
-                // Otherwise it stays unrecorded, so that it is still new when the member gets the current file.
-                history = history.WithNew(self, await HashAsync(name, auth), supersedes);
-            }
+        }
 
-            record = record with { Passwords = record.Passwords.SetItem(name, history) };
+        var encoded = record.Trimmed(members.All).Trimmed(auth).Encode();
+        return new(auth.WithDeclarations(encoded), now, [.. Obstacles(record, counted)], warnings);
+
+        bool IsInForce(DeclarationHistory history) => history.HeldBy(self) is { } held
+            && held.Fingerprint == history.Current
+            && counted.IsMajority(held.Members);
+    }
+
+    /// <summary>Adds what the member had applied before the record began, so that a later file can prune it.</summary>
+    private async Task<DeclarationRecord> WithAppliedAsync(DeclarationRecord record, AuthState auth)
+    {
+        if (applied is null || record.File.HeldBy(self) is not null)
+        {
+            return record;
+        }
+
+        record = record.WithNames(applied.File) with { File = record.File.WithApplied(self, applied.File.Digest) };
+        foreach (var login in applied.Passwords)
+        {
+            var history = record.PasswordsOf(login.Key);
+            record = record.With(login.Key, history.WithApplied(self, await FingerprintAsync(login, history, auth)));
         }
 
         return record;
     }
 
-    private async Task<AuthState> SetPasswordsAsync(
-        IEnumerable<string> users, DeclarationRecord record, AuthState auth, List<string> warnings)
+    // A user whose password file is unusable keeps the member's last version.
+    private async Task<DeclarationRecord> WithOfferAsync(
+        DeclarationRecord record, AuthState auth, DeclaringMembers members)
     {
-        // A reload does not bring back a user who was deleted by hand.
-        foreach (var user in users.Select(auth.FindUser).OfType<AuthUser>().ToArray())
+        var isKnown = record.File.HeldBy(self) is not null;
+        record = record with { File = record.File.Offer(self, declared.File.Digest, isKnown, members) };
+        foreach (var login in declared.Passwords)
         {
-            if (user.HasNoPassword)
-            {
-                warnings.Add($"--auth-file cannot give a password to the user {user.Name}, who was added with "
+            var history = record.PasswordsOf(login.Key);
+            var fingerprint = await FingerprintAsync(login, history, auth);
+            record = record.With(login.Key, history.Offer(self, fingerprint, isKnown, members));
+        }
+
+        return record.Passwords.Keys.Except(declared.File.UsersWithPasswords)
+            .Aggregate(record, (next, user) => next.With(user, next.PasswordsOf(user).Without(self)));
+    }
+
+    private Task<Bytes> FingerprintAsync(Login login, DeclarationHistory history, AuthState auth) => hashes.OfAsync(
+        login,
+        [
+            history.HeldBy(self)?.Fingerprint,
+            .. history.Versions.OrderBy(static one => !one.IsPending).Select(static one => one.Fingerprint),
+            auth.FindUser(login.Key)?.PasswordHash,
+        ]);
+
+    private async Task<AuthState> WithPasswordAsync(AuthState auth, Login login, List<string> warnings)
+    {
+        switch (auth.FindUser(login.Key))
+        {
+            // A changed password does not bring back a user who was deleted by hand.
+            case null:
+                return auth;
+            case { HasNoPassword: true }:
+                warnings.Add($"--auth-file cannot give a password to the user {login.Key}, who was added with "
                     + "--no-password; see 'Declare users in a file' in docs/operating/security.md");
-            }
-            else if (!record.Passwords[user.Name].IsCurrentAt(self))
-            {
-                warnings.Add($"the cluster has recorded a newer password of the user {user.Name}, which stays; "
-                    + "put that into this member's password file. To roll back, give most members the earlier one; "
-                    + "if that does not help, use a new password");
-            }
-            else if (await HashAsync(user.Name, auth) is var hash && hash != user.PasswordHash)
-            {
-                auth = auth.WithUser(user with { PasswordHash = hash });
-            }
+                return auth;
+            case var user:
+                // The stored hash stays if it is right, because a new one would end the user's logins.
+                var hash = await hashes.OfAsync(login, [user.PasswordHash]);
+                return hash == user.PasswordHash ? auth : auth.WithUser(user with { PasswordHash = hash });
         }
-
-        return auth;
     }
 
-    private DeclarationRecord Trimmed(DeclarationRecord record, AuthState auth, MemberId[] members)
+    private IEnumerable<string> Obstacles(DeclarationRecord record, DeclaringMembers members)
     {
-        record = record.Trimmed(members);
+        return declared.Passwords.Keys.Order(NameOrder.Instance)
+            .Select(user => Obstacle(record.PasswordsOf(user), $"password of the user {user}", "use a new password"))
+            .Prepend(Obstacle(record.File, "--auth-file", "add an empty role to it, which makes it a new file"))
+            .OfType<string>();
 
-        var declared = file.Users.Select(static user => user.Name);
-        var dropped = IsCurrent(record) ? record.Passwords.Keys.Except(declared) : [];
-        return new(
-            record.File,
-            record.Passwords.RemoveRange(dropped.Skip(DeclarationRecord.DroppedUsersKept)),
-            record.Users.Intersect(auth.Users.Keys),
-            record.Roles.Intersect(auth.Roles.Keys));
-    }
-
-    private async Task<DeclaredVersion?> FindAsync(DeclarationHistory history, string password)
-    {
-        foreach (var version in history.Versions)
+        string? Obstacle(DeclarationHistory history, string what, string renewal) => history.HeldBy(self)! switch
         {
-            if (await IsOfAsync(version.Fingerprint, password))
-            {
-                return version;
-            }
-        }
-
-        return null;
+            var held when held.Fingerprint == history.Current => null,
+            { IsPending: true } held => $"this member's {what} applies once most members have it, and "
+                + $"{held.Members.Count} of {members.All.Count} do; give all members the same files",
+            var held when members.IsMajority(held.Members) => $"the cluster has recorded a newer {what}, which stays "
+                + $"although most members have this earlier one; give them the newer one, or {renewal}",
+            _ => $"the cluster has recorded a newer {what}, which stays unless most members go back to this one; "
+                + "give all members the same files",
+        };
     }
-
-    // The stored hash stays if it is right, because a new one would end the user's logins.
-    private async Task<Bytes> HashAsync(string name, AuthState auth)
-    {
-        if (auth.FindUser(name) is { } stored && await IsOfAsync(stored.PasswordHash, passwords[name]))
-        {
-            return stored.PasswordHash;
-        }
-
-        return _hashes.TryGetValue(name, out var hash) ? hash : _hashes[name] = await bcrypt.HashAsync(passwords[name]);
-    }
-
-    private async Task<bool> IsOfAsync(Bytes hash, string password)
-        => _comparisons.TryGetValue((hash, password), out var isOf)
-            ? isOf
-            : _comparisons[(hash, password)] = await bcrypt.IsOfAsync(hash, password);
 }

@@ -22,8 +22,8 @@ internal sealed class DeclaredUsers(AuthFile file, EtcdNode node, Bcrypt bcrypt,
     /// </summary>
     public string? Problem => HoldsClients || IsInFirstAttempt ? "--auth-file has not been applied yet" : null;
 
-    /// <inheritdoc cref="AuthFileSync.IsSuperseded"/>
-    public bool IsSuperseded => _sync.IsSuperseded;
+    /// <inheritdoc cref="AuthFileSync.IsUnapplied"/>
+    public bool IsUnapplied => _sync.IsUnapplied;
 
     private bool IsInFirstAttempt => !_applied.Task.IsCompleted && _failure is null;
 

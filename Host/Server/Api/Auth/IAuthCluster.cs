@@ -16,6 +16,8 @@ internal interface IAuthCluster
     /// <summary>Whether every member is known to support <see cref="DeclareUsersRequest"/>.</summary>
     bool SupportsRecord { get; }
 
+    bool IsConnected(MemberId member);
+
     Task LinearizeAsync();
 
     /// <exception cref="EtcdException">The command was refused, or its outcome is unknown.</exception>
@@ -31,6 +33,8 @@ internal sealed class AuthCluster(EtcdNode node) : IAuthCluster
     public AuthState Auth => node.Auth;
 
     public bool SupportsRecord => node.ClusterLevel >= DeclareUsersRequest.Level;
+
+    public bool IsConnected(MemberId member) => node.Levels.IsConnected(member);
 
     public async Task LinearizeAsync() => await node.LinearizeAsync(isReserved: true);
 

@@ -19,7 +19,7 @@
 {{- end -}}
 
 {{/*
-Members read the file only when they start, so a change must restart them. A restart for a changed Secret lets Helm wait
+The file is in the pod's template, so a change restarts the members. A restart for a changed Secret lets Helm wait
 for the new password. The Secrets' versions stand for the passwords, because a checksum would let everyone who can read
 a pod test guesses.
 */}}

@@ -114,7 +114,7 @@ public sealed partial class FindingsSpec
             "certificate_expired 2, cut_off 2"),
         ["mixed releases"] = (3, ["3: actor_etcd_version{version=\"0.6.0\"} 1"], "mixed_releases 3"),
         ["auth file"] =
-            (3, ["2: actor_etcd_auth_file_superseded 1", "13: actor_etcd_auth_file_superseded 0"], "auth_file 2"),
+            (3, ["2: actor_etcd_auth_file_unapplied 1", "13: actor_etcd_auth_file_superseded 0"], "auth_file 2"),
         ["no fsync"] = (1, ["1: actor_etcd_unsafe_no_fsync 1"], "no_fsync 1"),
         ["etcd"] = (3, ["123: etcd"], ""),
         ["etcd, large file"] = (3, ["123: etcd", "2: etcd_mvcc_db_total_size_in_bytes 900"], "quota 2"),

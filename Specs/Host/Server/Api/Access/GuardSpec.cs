@@ -173,7 +173,7 @@ public sealed class GuardSpec : IDisposable
         Assert.Equal(2, _served.Count);
 
         _member.Apply(new AuthRequest.Enable());
-        file.AppliedPasswords = file.ReadPasswords().Passwords;
+        file.HasStarted = true;
         await _declared.ApplyAsync(CancellationToken.None);
 
         await Task.WhenAll(allowed);

@@ -55,8 +55,7 @@ internal sealed class AccessHistory(string directory, int seed)
             await StartAsync(host);
         }
 
-        // The model never forgets a version.
-        for (var step = 0; step < steps && _model.Changes < DeclarationRecord.PasswordsKept; step++)
+        for (var step = 0; step < steps; step++)
         {
             await StepAsync(Pick(_hosts));
             Check();
@@ -110,22 +109,21 @@ internal sealed class AccessHistory(string directory, int seed)
                 break;
             case < 3:
                 _files.Add(_random.Next(4) == 0 ? Pick(_files) : Edited(Edited(_files[^1])));
-                host.File = _files[^1];
-                await StartAsync(host);
+                await PushAsync(host);
+                await PushAsync(Pick(_hosts));
                 break;
             case < 5:
-                host.File = _files[^1];
-                await StartAsync(host);
+                await PushAsync(host);
                 break;
             case < 8:
                 await StartAsync(host);
                 break;
             case < 12:
-                await ChangePasswordFileAsync(host);
+                await ChangePasswordFileAsync([host, .. _hosts.Where(_ => _random.Next(2) == 0)]);
                 break;
             case < 13:
                 _trace.Add($"{host.Id} stops");
-                host.Sync = null;
+                _cluster.Running.Remove(host.Id);
                 break;
             case < 14:
                 Replace(host);
@@ -175,49 +173,64 @@ internal sealed class AccessHistory(string directory, int seed)
         return StartAsync(host);
     }
 
-    private Offer FileOf(Machine host) => new(host.Id, host.File.Json, _cluster.Members);
+    private async Task PushAsync(Machine host)
+    {
+        var isEdit = host.File.Json != _files[^1].Json;
+        host.File = _files[^1];
+        if (_random.Next(2) == 0 || !_cluster.Running.ContainsKey(host.Id))
+        {
+            await StartAsync(host);
+            return;
+        }
+
+        await File.WriteAllTextAsync(host.Path, host.File.Json);
+        host.Loaded = isEdit ? [] : host.Loaded;
+        await RefreshAsync(host);
+    }
 
     private async Task StartAsync(Machine host)
     {
-        var path = Path.Combine(host.Folder, "auth.json");
-        await File.WriteAllTextAsync(path, host.File.Json);
-        host.Loaded.Clear();
+        await File.WriteAllTextAsync(host.Path, host.File.Json);
+        (host.Loaded, host.Applied) = ([], []);
         _cluster.Interference = _cluster.Auth.IsEnabled && _random.Next(5) == 0 ? ChangeByHand : null;
         var before = _cluster.Auth;
-        host.Sync = await _cluster.StartAsync(host.Id, path);
+        await _cluster.StartAsync(host.Id, host.Path);
         _cluster.Interference = null;
-        var isStale = _model.IsStale(FileOf(host));
-        host.RollbackChecks = isStale ? AuthFileSync.RollbackChecks : 0;
-        StaleStarts += isStale ? 1 : 0;
-        var passwords = host.LoadChanged();
-        _trace.Add($"{host.Id} starts with {host.File.Json} and {string.Join(' ', passwords)}");
-        _model = _model.Apply(FileOf(host), host.File, passwords, isStart: true);
+        Read(host, "starts");
+        StaleStarts += _model.IsCurrent(host.File) ? 0 : 1;
         CheckSingleChanges(before);
     }
 
-    private async Task ChangePasswordFileAsync(Machine host)
+    private async Task RefreshAsync(Machine host)
     {
-        var user = Pick([.. UserNames, "root"]);
-        Write(host, user, Pick<string?>([.. Passwords, .. Passwords, "", null]));
-        _trace.Add($"{host.Id} gets the password '{host.Passwords[user]}' of {user}");
-        if (host.Sync is not null)
+        if (_cluster.Running.TryGetValue(host.Id, out var member))
         {
-            await host.Sync.RefreshAsync();
-            if (host.LoadChanged() is { Count: > 0 } changed)
-            {
-                _model = _model.Apply(FileOf(host), host.File, changed, isStart: false);
-            }
+            await member.RefreshAsync();
+            Read(host, "runs");
+        }
+    }
 
-            if (host.RollbackChecks-- > 0 && _model.IsCurrent(FileOf(host)))
-            {
-                host.RollbackChecks = 0;
-                _model = _model.Apply(FileOf(host), host.File, host.Loaded, isStart: true);
-            }
+    private void Read(Machine host, string how)
+    {
+        host.Load();
+        _trace.Add($"{host.Id} {how} with {host.File.Json} and {string.Join(' ', host.Loaded)}");
+        _model = _model.Read(host.Id, _cluster.Members, host.File, host.Loaded, host.Applied);
+    }
+
+    private async Task ChangePasswordFileAsync(Machine[] hosts)
+    {
+        var (user, password) = (Pick([.. UserNames, "root"]), Pick<string?>([.. Passwords, .. Passwords, "", null]));
+        foreach (var host in hosts)
+        {
+            Write(host, user, password);
+            await RefreshAsync(host);
+            Check();
         }
     }
 
     private void Replace(Machine host)
     {
+        _cluster.Running.Remove(host.Id);
         _cluster.Members.Remove(host.Id);
         _cluster.Members.Add(host.Id = ++_lastId);
     }
@@ -355,23 +368,22 @@ internal sealed class AccessHistory(string directory, int seed)
         /// <summary>What the files hold; null for a missing one.</summary>
         public Dictionary<string, string?> Passwords { get; } = [];
 
-        /// <summary>What the running process has read from them.</summary>
-        public Dictionary<string, string> Loaded { get; } = [];
+        public string Path => System.IO.Path.Combine(Folder, "auth.json");
 
-        /// <summary>The refreshes in which the member may still apply the file of its start.</summary>
-        public int RollbackChecks { get; set; }
+        /// <summary>What the running process has read from the password files.</summary>
+        public Dictionary<string, string> Loaded { get; set; } = [];
 
-        /// <summary>Null while the member is down.</summary>
-        public AuthFileSync? Sync { get; set; }
+        public Dictionary<string, string> Applied { get; set; } = [];
 
-        public Dictionary<string, string> LoadChanged()
+        public void Load()
         {
-            var changed = File.Users.Where(static user => user.Value.HasPassword)
-                .Select(static user => user.Key)
-                .Where(user => Passwords[user] is { Length: > 0 } now && now != Loaded.GetValueOrDefault(user))
-                .ToDictionary(static user => user, user => Passwords[user]!);
-            changed.ToList().ForEach(one => Loaded[one.Key] = one.Value);
-            return changed;
+            foreach (var (user, _) in File.Users.Where(static user => user.Value.HasPassword))
+            {
+                if (Passwords[user] is { Length: > 0 } password)
+                {
+                    Loaded[user] = password;
+                }
+            }
         }
     }
 }

@@ -24,55 +24,92 @@ internal sealed record ModelFile(
         => $"{{'{grant.Key.Split(' ')[0]}': '{grant.Key.Split(' ')[1]}', 'access': '{grant.Value}'}}";
 }
 
-/// <summary>A member's file or password.</summary>
-/// <param name="Members">All that the cluster has.</param>
-internal sealed record Offer(ulong Member, string Value, IReadOnlyList<ulong> Members);
-
 /// <summary>Who may do what, by the rules of the manual. It keeps passwords and files in plain text.</summary>
 internal sealed record AccessModel
 {
+    private const string FileItem = "the file";
+
     public ImmutableDictionary<string, (string? Password, ImmutableSortedSet<string> Roles)> Users { get; init; }
         = ImmutableDictionary.Create<string, (string?, ImmutableSortedSet<string>)>();
 
     public ImmutableDictionary<string, Grants> Roles { get; init; } = ImmutableDictionary<string, Grants>.Empty;
 
-    /// <summary>The number of versions of the file, or of the password that has the most.</summary>
-    public int Changes => Passwords.Values.Append(File).Max(static history => history.Seen.Count);
+    /// <summary>By item, which is the file or a user's password.</summary>
+    private ImmutableDictionary<string, string> Current { get; init; } = [];
 
-    private History File { get; init; } = new();
+    private ImmutableHashSet<(string Item, string Value)> EverCurrent { get; init; } = [];
 
-    private ImmutableDictionary<string, History> Passwords { get; init; } = ImmutableDictionary<string, History>.Empty;
+    private ImmutableDictionary<(ulong Member, string Item), string> Held { get; init; } = [];
 
     private ImmutableHashSet<string> DeclaredNames { get; init; } = [];
 
-    public bool IsStale(Offer file) => File.IsStale(file);
-
-    public bool IsCurrent(Offer file) => File.Current == file.Value;
+    public bool IsCurrent(ModelFile file) => Current[FileItem] == file.Json;
 
     public bool Allows(string user, string access, string key) => Users[user].Roles.Any(role => role == "root"
         || Roles[role].Any(grant => grant.Value.Contains(access, StringComparison.Ordinal)
             && (grant.Key == $"key {key}" || grant.Key == $"prefix {key[0]}")));
 
-    /// <param name="passwords">At a start, all that are readable; otherwise those that have changed.</param>
-    public AccessModel Apply(Offer offer, ModelFile file, Dictionary<string, string> passwords, bool isStart)
+    /// <summary>A member reads its files.</summary>
+    /// <param name="passwords">Those that are usable.</param>
+    /// <param name="applied">What its process has applied, by item. This updates it.</param>
+    public AccessModel Read(
+        ulong member,
+        IReadOnlyList<ulong> members,
+        ModelFile file,
+        Dictionary<string, string> passwords,
+        Dictionary<string, string> applied)
     {
-        var isCurrent = isStart ? !IsStale(offer) : IsCurrent(offer);
-        var next = this with { File = isCurrent ? File.Take(offer) : File.Note(offer) };
-        if (isCurrent)
+        var dropped = Held.Keys.Where(key => key.Member == member && key.Item != FileItem
+            && !file.Users.GetValueOrDefault(key.Item).HasPassword);
+        var next = this with { Held = Held.RemoveRange(dropped), DeclaredNames = DeclaredNames.Intersect(Names()) };
+        foreach (var (item, value) in passwords.Append(new(FileItem, file.Json)))
         {
-            var names = DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys);
-            next = isStart ? (next with { DeclaredNames = names }).WithGrants(file) : next;
-            next = passwords.Aggregate(next, (model, one) => model.WithPassword(one.Key, Of(one.Value)));
-        }
-        else
-        {
-            next = passwords.Aggregate(
-                next, (model, one) => model.WithChangedPassword(one.Key, Of(one.Value), isStart));
+            var goesBack = Held.ContainsKey((member, FileItem)) && Held.GetValueOrDefault((member, item)) != value;
+            next = next with { Held = next.Held.SetItem((member, item), value) };
+            if (HasMajority(item, value) && (goesBack || !EverCurrent.Contains((item, value))))
+            {
+                next = next with
+                {
+                    Current = next.Current.SetItem(item, value),
+                    EverCurrent = next.EverCurrent.Add((item, value)),
+                };
+            }
         }
 
-        return next with { DeclaredNames = next.DeclaredNames.Intersect(next.Users.Keys.Concat(next.Roles.Keys)) };
+        if (applied.GetValueOrDefault(FileItem) != next.Current[FileItem] || HasChanged(FileItem))
+        {
+            applied.Clear();
+        }
 
-        Offer Of(string password) => offer with { Value = password };
+        var isFileInForce = IsInForce(FileItem, file.Json);
+        if (isFileInForce && applied.TryAdd(FileItem, file.Json))
+        {
+            next = next with { DeclaredNames = next.DeclaredNames.Union(file.Users.Keys).Union(file.Roles.Keys) };
+            next = next.WithGrants(file);
+        }
+
+        foreach (var (name, password) in passwords.Where(one => IsInForce(one.Key, one.Value)))
+        {
+            var hasDeclaredPassword = next.DeclaredNames.Contains(name) && next.Users[name].Password is not null;
+            var isDue = isFileInForce && applied.GetValueOrDefault(name) != password;
+            if (isDue || (hasDeclaredPassword && HasChanged(name)))
+            {
+                applied[name] = password;
+                next = next.Users.TryGetValue(name, out var user)
+                    ? next with { Users = next.Users.SetItem(name, (password, user.Roles)) }
+                    : next;
+            }
+        }
+
+        return next with { DeclaredNames = next.DeclaredNames.Intersect(next.Names()) };
+
+        bool HasMajority(string item, string value) => Current.IsEmpty
+            || 2 * members.Count(one => next.Held.GetValueOrDefault((one, item)) == value) > members.Count;
+
+        bool IsInForce(string item, string value)
+            => next.Current.GetValueOrDefault(item) == value && HasMajority(item, value);
+
+        bool HasChanged(string item) => Current.GetValueOrDefault(item) != next.Current[item];
     }
 
     public AccessModel WithoutRole(string role) => this with
@@ -103,62 +140,5 @@ internal sealed record AccessModel
         return next;
     }
 
-    private AccessModel WithPassword(string user, Offer password)
-    {
-        var history = Passwords.GetValueOrDefault(user, new());
-        var isStale = history.IsStale(password);
-        var applies = !isStale && Users.ContainsKey(user);
-        return this with
-        {
-            Passwords = Passwords.SetItem(user, isStale ? history.Note(password) : history.Take(password)),
-            Users = applies ? Users.SetItem(user, (password.Value, Users[user].Roles)) : Users,
-        };
-    }
-
-    /// <summary>Beside a superseded file, only a change of a declared password counts.</summary>
-    private AccessModel WithChangedPassword(string user, Offer password, bool isStart)
-    {
-        var history = Passwords.GetValueOrDefault(user, new());
-        var isNews = !history.IsStale(password) && password.Value != history.Current;
-        var isStranger = isStart && !history.Last.ContainsKey(password.Member);
-        if (isStranger && history.Current is not null && !history.Seen.Contains(password.Value))
-        {
-            return this;
-        }
-
-        if (!isNews || isStranger || history.Current is null)
-        {
-            return this with { Passwords = Passwords.SetItem(user, history.Note(password)) };
-        }
-
-        var hasDeclaredPassword = DeclaredNames.Contains(user) && Users.GetValueOrDefault(user).Password is not null;
-        return WithPassword(user, password) is var next && hasDeclaredPassword ? next : next with { Users = Users };
-    }
-
-    private sealed record History
-    {
-        public string? Current { get; init; }
-
-        public ImmutableHashSet<string> Seen { get; init; } = [];
-
-        public ImmutableDictionary<ulong, string> Last { get; init; } = ImmutableDictionary<ulong, string>.Empty;
-
-        public bool IsStale(Offer offer) => offer.Value != Current && Seen.Contains(offer.Value) && !IsRollback(offer);
-
-        public History Take(Offer offer) => Note(offer) with { Current = offer.Value };
-
-        public History Note(Offer offer) => this with
-        {
-            Current = Current ?? offer.Value,
-            Seen = Seen.Add(offer.Value),
-            Last = Last.SetItem(offer.Member, offer.Value),
-        };
-
-        private bool IsRollback(Offer offer)
-        {
-            var isChange = Last.GetValueOrDefault(offer.Member, offer.Value) != offer.Value;
-            var held = Note(offer).Last.Where(one => offer.Members.Contains(one.Key)).Select(one => one.Value).ToList();
-            return isChange && 2 * held.Count(one => one == offer.Value) > held.Count;
-        }
-    }
+    private IEnumerable<string> Names() => Users.Keys.Concat(Roles.Keys);
 }

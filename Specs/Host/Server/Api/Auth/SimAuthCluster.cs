@@ -19,6 +19,10 @@ internal sealed class SimAuthCluster
 
     public List<ulong> Members { get; } = [1, 2, 3];
 
+    public SortedDictionary<ulong, AuthFileSync> Running { get; } = [];
+
+    public HashSet<ulong> RunningWithoutFile { get; } = [];
+
     /// <summary>False while a member is down or runs an older release, unless the level is in use.</summary>
     public bool SupportsRecord { get; set; } = true;
 
@@ -34,7 +38,15 @@ internal sealed class SimAuthCluster
     {
         var sync = Launch(member, path);
         await sync.StartAsync();
-        return sync;
+        return Running[member] = sync;
+    }
+
+    public async Task RefreshAsync(int seconds)
+    {
+        foreach (var member in Enumerable.Repeat(Running.Values, seconds).SelectMany(static members => members))
+        {
+            await member.RefreshAsync();
+        }
     }
 
     public EtcdError Apply(RaftCommand command)
@@ -60,6 +72,9 @@ internal sealed class SimAuthCluster
         public AuthState Auth => cluster.Auth;
 
         public bool SupportsRecord => cluster.SupportsRecord;
+
+        public bool IsConnected(MemberId member)
+            => cluster.Running.ContainsKey(member.Value) || cluster.RunningWithoutFile.Contains(member.Value);
 
         public Task LinearizeAsync() => Task.CompletedTask;
 

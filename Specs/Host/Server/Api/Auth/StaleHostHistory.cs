@@ -1,31 +1,34 @@
 using System.Collections.Immutable;
 using ActorEtcd.Host.Server.Api.Auth;
 using Xunit;
-using Declaration = System.Collections.Immutable.ImmutableSortedDictionary<string, (string? Password, bool IsRoot)>;
+using Users = System.Collections.Immutable.ImmutableSortedDictionary<string, (string? Password, bool IsRoot)>;
 
 namespace ActorEtcd.Specs.Host.Server.Api.Auth;
 
 /// <summary>
-/// An operator pushes new and earlier declarations to the hosts that are up, and restarts a member now or later. The
-/// third host is often down, or put back to any of its images. Unlike <see cref="AccessModel"/>, the check knows none
-/// of the record's rules: access only ever moves towards the last push, and reaches it when a sound member restarts.
+/// An operator pushes new and earlier declarations to the hosts that are up, restarts and replaces them, and restores
+/// the cluster. A minority of the hosts is often down, put back to any image, or given files that were never pushed.
+/// Unlike <see cref="AccessModel"/>, the check knows none of the record's rules: access is that of the last push.
 /// </summary>
-internal sealed class StaleHostHistory(string directory, int seed)
+internal sealed class StaleHostHistory(string directory, int hosts, int seed)
 {
-    private const int Unreliable = 2;
-    private static readonly string[] Passwords = ["p1", "p2", "p3"];
+    private static readonly string[] Passwords = ["p1", "p2", "p3", "p4"];
 
     private readonly Random _random = new(seed);
     private readonly SimAuthCluster _cluster = new();
-    private readonly AuthFileSync?[] _members = new AuthFileSync?[3];
-    private readonly List<Declaration> _pushes = [];
+    private readonly List<Users> _pushes = [];
     private readonly Dictionary<Bytes, string?> _passwordOfHash = [];
     private readonly List<string> _trace = [];
 
+    /// <summary>The number of sound hosts, which come first.</summary>
+    private int Sound => (hosts / 2) + 1;
+
     public async Task RunAsync(int steps)
     {
-        _pushes.Add(Edited(Declaration.Empty.Add("root", (Passwords[0], true))));
-        for (var host = 0; host < _members.Length; host++)
+        _cluster.Members.Clear();
+        _cluster.Members.AddRange(Enumerable.Range(1, hosts).Select(static id => (ulong)id));
+        _pushes.Add(Edited(Users.Empty.Add("root", (Passwords[0], true))));
+        for (var host = 0; host < hosts; host++)
         {
             Write(host, _pushes[0]);
             await StartAsync(host);
@@ -33,21 +36,14 @@ internal sealed class StaleHostHistory(string directory, int seed)
 
         for (var step = 0; step < steps; step++)
         {
-            var before = Access();
-            var hasRestarted = await StepAsync();
-            foreach (var member in _members.OfType<AuthFileSync>())
-            {
-                await member.RefreshAsync();
-            }
-
-            var (actual, declared) = (Access(), AccessOf(_pushes[^1]));
-            Require(actual.Except(declared).Except(hasRestarted ? [] : before), "too much access");
-            Require((hasRestarted ? declared : declared.Intersect(before)).Except(actual), "too little access");
-            Require(Replaced(actual, _pushes[^1]), "a replaced password works");
+            await StepAsync(_random.Next(Sound), _random.Next(Sound, hosts));
+            await _cluster.RefreshAsync(2);
+            Require(Access().Except(AccessOf(_pushes[^1])), "too much access");
+            Require(AccessOf(_pushes[^1]).Except(Access()), "too little access");
         }
     }
 
-    private static HashSet<string> AccessOf(Declaration users) =>
+    private static HashSet<string> AccessOf(Users users) =>
     [
         .. users.Keys,
         .. users.Where(static user => user.Value.IsRoot).Select(static user => $"{user.Key} administers"),
@@ -55,55 +51,77 @@ internal sealed class StaleHostHistory(string directory, int seed)
             .Select(static user => $"{user.Key}:{user.Value.Password}"),
     ];
 
-    private static IEnumerable<string> Replaced(HashSet<string> access, Declaration users) => users
-        .Where(static user => user.Value.Password is not null)
-        .SelectMany(static user => Passwords.Except([user.Value.Password]).Select(other => $"{user.Key}:{other}"))
-        .Intersect(access);
-
     private static string JsonOf(KeyValuePair<string, (string? Password, bool IsRoot)> user, string file)
         => $"'{user.Key}': {{"
             + (user.Value.Password is null ? "" : $"'passwordFile': '{file}', ")
             + (user.Value.IsRoot ? "'roles': ['root']}" : "'roles': []}");
 
-    /// <returns>Whether a sound member has restarted.</returns>
-    private async Task<bool> StepAsync()
+    private async Task StepAsync(int sound, int unreliable)
     {
-        switch (_random.Next(10))
+        switch (_random.Next(16))
         {
-            case < 4:
+            case < 5:
                 await PushAsync(_random.Next(3) == 0 ? Pick(_pushes) : Edited(_pushes[^1]));
-                return false;
-            case < 6:
-                await StartAsync(_random.Next(Unreliable));
-                return true;
+                break;
             case < 7:
-                _trace.Add($"{Unreliable} stops");
-                _members[Unreliable] = null;
-                return false;
+                await StartAsync(_random.Next(hosts));
+                break;
             case < 8:
-                await StartAsync(Unreliable);
-                return false;
+                _trace.Add($"{unreliable} stops");
+                _cluster.Running.Remove(_cluster.Members[unreliable]);
+                break;
+            case < 10:
+                Write(unreliable, AnyFiles());
+                break;
+            case < 12:
+                Write(unreliable, AnyFiles());
+                await StartAsync(unreliable);
+                break;
+            case < 14:
+                Write(unreliable, AnyFiles());
+                Replace(unreliable);
+                await StartAsync(unreliable);
+                break;
+            case < 15:
+                Replace(sound);
+                await StartAsync(sound);
+                break;
             default:
-                Write(Unreliable, Pick(_pushes));
-                await StartAsync(Unreliable);
-                return false;
+                var all = Shuffled();
+                Array.ForEach(all, Replace);
+                foreach (var host in all)
+                {
+                    await StartAsync(host);
+                }
+
+                break;
         }
     }
 
-    private async Task PushAsync(Declaration users)
+    private async Task PushAsync(Users users)
     {
+        var allowed = AccessOf(_pushes[^1]).Union(AccessOf(users)).ToList();
         _pushes.Add(users);
-        foreach (var host in Enumerable.Range(0, _members.Length).OrderBy(_ => _random.Next()))
+        foreach (var host in Shuffled().Where(host => _cluster.Running.ContainsKey(_cluster.Members[host])))
         {
-            if (_members[host] is { } member)
-            {
-                Write(host, users);
-                await member.RefreshAsync();
-            }
+            Write(host, users);
+            await (_random.Next(3) == 0 ? StartAsync(host) : _cluster.RefreshAsync(1));
+            Require(Access().Except(allowed), "too much access during the push");
         }
     }
 
-    private Declaration Edited(Declaration users)
+    private void Replace(int host)
+    {
+        _trace.Add($"{host} gets a new id");
+        _cluster.Running.Remove(_cluster.Members[host]);
+        _cluster.Members[host] = _cluster.Members.Max() + 1;
+    }
+
+    private int[] Shuffled() => [.. Enumerable.Range(0, hosts).OrderBy(_ => _random.Next())];
+
+    private Users AnyFiles() => _random.Next(2) == 0 ? Pick(_pushes) : Edited(Edited(Pick(_pushes)));
+
+    private Users Edited(Users users)
     {
         var name = Pick(["app", "ci"]);
         return _random.Next(6) switch
@@ -117,7 +135,7 @@ internal sealed class StaleHostHistory(string directory, int seed)
     private string PathOf(int host, string name)
         => Path.Combine(Directory.CreateDirectory(Path.Combine(directory, $"{host}")).FullName, name);
 
-    private void Write(int host, Declaration users)
+    private void Write(int host, Users users)
     {
         _trace.Add($"{host} gets {string.Join(' ', users)}");
 
@@ -135,7 +153,7 @@ internal sealed class StaleHostHistory(string directory, int seed)
     private async Task StartAsync(int host)
     {
         _trace.Add($"{host} starts");
-        _members[host] = await _cluster.StartAsync(_cluster.Members[host], PathOf(host, "auth.json"));
+        await _cluster.StartAsync(_cluster.Members[host], PathOf(host, "auth.json"));
     }
 
     private HashSet<string> Access() => AccessOf(_cluster.Auth.Users.Values.ToImmutableSortedDictionary(

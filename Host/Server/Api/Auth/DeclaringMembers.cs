@@ -1,0 +1,19 @@
+using System.Collections.Immutable;
+
+namespace ActorEtcd.Host.Server.Api.Auth;
+
+/// <summary>The members whose auth files decide about the cluster's users, as one of them sees them.</summary>
+/// <param name="All">Those of the cluster, learners included.</param>
+/// <param name="Up">This member, and those that are connected to it.</param>
+/// <param name="Settled">Those that have been up for long enough to have recorded a file, if they have one.</param>
+internal sealed record DeclaringMembers(
+    ImmutableHashSet<MemberId> All, ImmutableHashSet<MemberId> Up, ImmutableHashSet<MemberId> Settled)
+{
+    public static DeclaringMembers Alone(MemberId self) => new([self], [self], []);
+
+    public DeclaringMembers Except(IEnumerable<MemberId> others) => this with { All = All.Except(others) };
+
+    /// <summary>Half are enough while the others are down, or a pair could revoke nothing after a failure.</summary>
+    public bool IsMajority(IReadOnlySet<MemberId> holders)
+        => 2 * holders.Count > All.Count || (2 * holders.Count == All.Count && holders.IsSupersetOf(Up.Intersect(All)));
+}

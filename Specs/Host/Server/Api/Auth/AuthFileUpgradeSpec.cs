@@ -1,0 +1,76 @@
+using Xunit;
+using static ActorEtcd.Specs.Host.Server.Api.Auth.SimAuthHosts;
+
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
+
+/// <summary>Clusters whose users were declared under 0.6.0, which kept no record.</summary>
+public sealed class AuthFileUpgradeSpec : IAsyncLifetime, IDisposable
+{
+    private readonly SimAuthHosts _hosts = new();
+
+    private SimAuthCluster Cluster => _hosts.Cluster;
+
+    public async Task InitializeAsync()
+    {
+        Cluster.SupportsRecord = false;
+        await _hosts.StartAsync(Old, 1);
+        Cluster.SupportsRecord = true;
+        await _hosts.StartAsync(Old, 1, 2, 3);
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose() => _hosts.Dispose();
+
+    [Fact]
+    public void Upgrade_with_an_unchanged_file_keeps_the_feature_level()
+        => Assert.True(_hosts.Auth.Declarations.IsEmpty);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task First_change_prunes_what_the_running_members_had_applied_and_supersedes_it(bool restarts)
+    {
+        await (restarts ? _hosts.StartAsync(New, 1, 2, 3) : _hosts.SaveAsync("auth.json", New, 1, 2, 3));
+        Assert.Equal("root:new", _hosts.Logins());
+
+        _hosts.Reconfigure(4, 5, 6);
+        await _hosts.StartAsync(Old, 4, 5, 6);
+        Assert.Equal("root:new", _hosts.Logins());
+    }
+
+    [Fact]
+    public async Task First_change_at_one_member_waits_for_another()
+    {
+        await _hosts.StartAsync(New, 1);
+        Assert.Equal("ci: root:old", _hosts.Logins());
+    }
+
+    [Fact]
+    public async Task First_change_while_a_member_is_down_applies_at_once_and_survives_its_return()
+    {
+        Cluster.Running.Remove(3);
+        Cluster.SupportsRecord = false;
+        await _hosts.SaveAsync("auth.json", New, 1, 2);
+        Assert.Equal("root:new", _hosts.Logins());
+        Assert.True(_hosts.HasWarned("cannot record this change"));
+        var revision = _hosts.Auth.Revision;
+
+        // It reaches the leader before the other follower.
+        await Cluster.StartAsync(3, _hosts.PathOf(3, "auth.json"));
+        Cluster.SupportsRecord = true;
+        await Cluster.Running[3].RefreshAsync();
+        await Cluster.RefreshAsync(2);
+
+        Assert.Equal(("root:new", revision), (_hosts.Logins(), _hosts.Auth.Revision));
+        Assert.True(Cluster.Running[3].IsUnapplied);
+    }
+
+    [Fact]
+    public async Task Change_at_a_start_beside_an_older_member_applies_without_the_record()
+    {
+        Cluster.SupportsRecord = false;
+        await _hosts.StartAsync(New, 1);
+        Assert.Equal(("ci: root:new", true), (_hosts.Logins(), _hosts.Auth.Declarations.IsEmpty));
+    }
+}

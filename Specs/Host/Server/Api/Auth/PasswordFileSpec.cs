@@ -1,0 +1,87 @@
+using System.Text;
+using ActorEtcd.Host.Config;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Server.Api.Auth;
+
+public sealed class PasswordFileSpec : IDisposable
+{
+    private const string WithApp = "{'users': {'root': {'passwordFile': 'old'}, 'app': {'passwordFile': 'app'}}}";
+
+    private readonly SimAuthHosts _hosts = new();
+
+    public PasswordFileSpec() => _hosts.Reconfigure(1);
+
+    public void Dispose() => _hosts.Dispose();
+
+    [Theory]
+    [InlineData("pw\n", "utf-8")]
+    [InlineData("pw\r\n", "utf-8")]
+    [InlineData("\uFEFFpw", "utf-8")]
+    [InlineData("\uFEFFpw\r\n", "utf-16")]
+    public async Task Password_file_as_an_editor_saves_it_gives_the_password(string text, string encoding)
+    {
+        await File.WriteAllBytesAsync(_hosts.PathOf(1, "app"), Encoding.GetEncoding(encoding).GetBytes(text));
+        await _hosts.StartAsync(WithApp, 1);
+        Assert.Equal("app:pw root:old", _hosts.Logins("pw"));
+    }
+
+    [Theory]
+    [InlineData(0, -1, "no such file")]
+    [InlineData(0, 0, "1 to 72 bytes")]
+    [InlineData('x', 73, "1 to 72 bytes")]
+    [InlineData(0xE4, 1, "UTF-8 text")]
+    public async Task Unusable_password_file_keeps_auth_from_being_enabled_and_later_changes_nothing(
+        int letter, int length, string reason)
+    {
+        var path = _hosts.PathOf(1, "app");
+        await SpoilAsync();
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() => _hosts.StartAsync(WithApp, 1));
+        Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+        _hosts.Write(1, "app", "first");
+        await _hosts.StartAsync(WithApp, 1);
+
+        await SpoilAsync();
+        await _hosts.StartAsync(WithApp, 1);
+        Assert.Equal("app:first root:old", _hosts.Logins("first"));
+        Assert.Single(_hosts.Cluster.Log.Lines, line => line.Text.Contains(reason, StringComparison.Ordinal));
+
+        await _hosts.SaveAsync("app", "second", 1);
+        Assert.Equal("app:second root:old", _hosts.Logins("second"));
+
+        Task SpoilAsync()
+        {
+            File.Delete(path);
+            return length < 0
+                ? Task.CompletedTask
+                : File.WriteAllBytesAsync(path, Enumerable.Repeat((byte)letter, length).ToArray());
+        }
+    }
+
+    [Fact]
+    public async Task Password_file_that_a_running_member_can_no_longer_read_is_reported()
+    {
+        await _hosts.StartAsync(SimAuthHosts.Old, 1);
+        File.Delete(_hosts.PathOf(1, "old"));
+
+        await _hosts.Cluster.RefreshAsync(1);
+
+        Assert.True(_hosts.HasWarned("no such file"));
+        Assert.Equal("ci: root:old", _hosts.Logins());
+    }
+
+    [Fact]
+    public async Task Earlier_file_that_is_pushed_with_a_new_password_and_withdrawn_leaves_no_password()
+    {
+        const string WithoutPassword = "{'users': {'root': {'passwordFile': 'old'}, 'app': {}}}";
+        _hosts.Write(1, "app", "first");
+        await _hosts.StartAsync(WithApp, 1);
+        await _hosts.SaveAsync("auth.json", WithoutPassword, 1);
+
+        _hosts.Write(1, "app", "second");
+        await _hosts.SaveAsync("auth.json", WithApp, 1);
+        await _hosts.SaveAsync("auth.json", WithoutPassword, 1);
+
+        Assert.Equal("app: root:old", _hosts.Logins("first", "second"));
+    }
+}
