@@ -138,7 +138,7 @@ internal sealed class ClientSurface : IClientSurface
         CertificateMetrics.Register(_registry, _options.ClientTls, _options.PeerTls);
         _registry.GaugeOf(
             "actor_etcd_auth_file_unapplied",
-            "Whether this member's auth file or one of its passwords is unusable or not the current one: 1 or 0.",
+            "Whether this member's auth file or a password is unusable or not in force: 1 or 0.",
             () => _declared is { IsUnapplied: true } ? 1 : 0);
         QuotaMetrics.Register(_registry, node);
         StandbyMetrics.Register(_registry, standby);

@@ -114,6 +114,8 @@ class Pod:
 
     def project(self, source):
         if secret := source.get('secret'):
+            if secret.get('optional') and self.node.api.request('GET', f'{self.node.path}/secrets/{secret["name"]}')[0] == 404:
+                return {}
             return {item['path']: self.secret(secret['name'])[item['key']] for item in secret['items']}
         fields = {f"metadata.annotations['{key}']": value for key, value in self.metadata['annotations'].items()}
         return {item['path']: fields[item['fieldRef']['fieldPath']] for item in source['downwardAPI']['items']}

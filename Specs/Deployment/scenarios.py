@@ -341,13 +341,19 @@ def secured(release):
     replace_pod_with(password)
     assert release.check('a pod without data waits for a valid password', 3) == members
 
+    shop_password = release.node.secret('db-shop')['password']
+    release.api.call('DELETE', f'{release.node.path}/secrets/db-shop')
+    release.replace_pod(2)
+    assert release.check("a pod starts without an application's Secret", 3) == members
+    Client(release.pod(2).address, trust, 'shop', shop_password).put('/shop/a')
+
     release.create_secret('db-report', {'password': 'a $(POD_NAME) "b'})
     users = {'report': {'passwordSecret': 'db-report', 'roles': ['all']}}
     release.apply(auth={**release.values['auth'], 'users': users, 'roles': {'all': [{'access': 'read', 'prefix': ''}]}})
     assert release.check('one user is added, and another is no longer declared', 3) == members
     assert list(login('report').keys('/shop/')) == ['/shop/a']
     refuses('permission denied', login('report').put, '/shop/c')
-    refuses('authentication failed', login('shop').put, '/shop/c')
+    refuses('authentication failed', Client(release.pod(0).address, trust, 'shop', shop_password).put, '/shop/c')
     for loop in anonymous:
         assert not loop.stop(), 'a client read without a login'
         assert any('user name is empty' in error for error in loop.errors), loop.errors

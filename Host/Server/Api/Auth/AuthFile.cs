@@ -4,9 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Client.EtcdClient;
-using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Persistence;
 
 namespace ActorEtcd.Host.Server.Api.Auth;
 
@@ -14,13 +12,13 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 internal sealed class AuthFile
 {
     private readonly Dictionary<string, PasswordFile> _passwordFiles;
-    private readonly (SecretFile File, string Path) _source;
+    private readonly WatchedFile _source;
     private (string Text, AuthFile File, string? Problem) _latest;
 
-    private AuthFile(SecretFile source, string text, string path, Dictionary<string, PasswordFile> opened)
+    private AuthFile(WatchedFile source, string text, Dictionary<string, PasswordFile> opened)
     {
-        (_source, _latest, _passwordFiles) = ((source, path), (text, this, null), opened);
-        var directory = Path.GetDirectoryName(path) ?? "";
+        (_source, _latest, _passwordFiles) = (source, (text, this, null), opened);
+        var directory = Path.GetDirectoryName(source.Path) ?? "";
         var document = JsonSerializer.Deserialize(text, AuthFileJson.Default.Document) ?? new(null, null);
         Prunes = document.Prune;
         Roles = [.. (document.Roles ?? []).Select(static role => RoleOf(role.Key, role.Value ?? []))];
@@ -56,30 +54,31 @@ internal sealed class AuthFile
     {
         try
         {
-            var source = new SecretFile(path);
-            var file = new AuthFile(source, source.ReadText(), path, opened: []);
+            var source = new WatchedFile(path);
+            var (text, problem) = source.Read();
+            var file = new AuthFile(source, text ?? throw new ConfigException(problem!), opened: []);
 
             // A pipe can be read only now.
             _ = file.ReadAgain();
             return file;
         }
-        catch (Exception failure) when (IsInvalid(failure) || failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (IsInvalid(failure))
         {
-            var reason = failure is IOException ? FileFailure.Of(failure) : failure.Message;
-            throw new ConfigException($"cannot use --auth-file {path}: {reason}");
+            throw new ConfigException($"cannot use --auth-file {path}: {failure.Message}");
         }
     }
 
     /// <returns>The last valid content of the file and of each password file, and why files are unusable now.</returns>
     public (Declaration Declared, string[] Problems) ReadAgain()
     {
-        if (_source.File.ReadText() is var text && text != _latest.Text)
+        var (text, unreadable) = _source.Read();
+        if (text is not null && text != _latest.Text)
         {
             try
             {
                 // A pipe cannot be read again.
                 var pipes = _latest.File._passwordFiles.Where(static one => one.Value.IsPipe).ToDictionary();
-                _latest = (text, new AuthFile(_source.File, text, _source.Path, pipes), null);
+                _latest = (text, new AuthFile(_source, text, pipes), null);
             }
             catch (Exception failure) when (IsInvalid(failure))
             {
@@ -95,8 +94,8 @@ internal sealed class AuthFile
 
         var passwords = _latest.File.Users.Where(static user => user.PasswordFile?.Password is not null)
             .ToImmutableDictionary(static user => user.Name, static user => user.PasswordFile!.Password!);
-        var problems = passwordFiles.Select(static file => file.Problem).Prepend(_latest.Problem).OfType<string>();
-        return (new(_latest.File, passwords), [.. problems]);
+        var problems = passwordFiles.Select(static file => file.Problem).Prepend(unreadable ?? _latest.Problem);
+        return (new(_latest.File, passwords), [.. problems.OfType<string>()]);
     }
 
     private static bool IsInvalid(Exception failure)

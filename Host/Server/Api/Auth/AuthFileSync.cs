@@ -20,6 +20,9 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
     /// <summary>The refreshes after which a connected member that has recorded no file counts as having none.</summary>
     public const int RefreshesToRecord = 10;
 
+    private const string AuthDisabled = "auth is disabled in spite of --auth-file, so every client has full access; "
+        + "run 'etcdctl auth enable', or restart a member";
+
     private readonly PasswordHashes _hashes = new(bcrypt);
     private Dictionary<MemberId, long> _recordsSince = [];
     private long _refreshes;
@@ -27,7 +30,7 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
     private volatile string[] _problems = [];
     private volatile string[] _obstacles = [];
 
-    /// <summary>Whether the member's file or one of its passwords is unusable, or not the current one.</summary>
+    /// <summary>Whether a file of this member is unusable or not the current one, or auth has been disabled.</summary>
     public bool IsUnapplied => _problems.Length + _obstacles.Length > 0;
 
     private bool HasRecord => !cluster.Auth.Declarations.IsEmpty;
@@ -48,7 +51,7 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
             throw new ConfigException(problem);
         }
 
-        Report(problems);
+        Report(problems, isAuthDisabled: false);
         var applied = await SyncAsync(declared, applied: null);
 
         // This comes last, so that the first client finds its user complete. Every file asks for it, so one that does
@@ -69,7 +72,7 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
         _recordsSince = cluster.Members.Where(member => HasRecord && cluster.IsConnected(member))
             .ToDictionary(static member => member, member => _recordsSince.GetValueOrDefault(member, _refreshes));
         var (declared, problems) = source.ReadAgain();
-        Report(problems);
+        Report(problems, isAuthDisabled: !cluster.Auth.IsEnabled);
         source.Applied = await SyncAsync(declared, source.Applied);
         _hashes.KeepOnly(declared.Passwords.Concat(source.Applied?.Passwords ?? []));
     }
@@ -162,11 +165,16 @@ internal sealed class AuthFileSync(AuthFile source, IAuthCluster cluster, Bcrypt
         return true;
     }
 
-    private void Report(string[] problems)
+    private void Report(string[] unusable, bool isAuthDisabled)
     {
+        string[] problems =
+        [
+            .. unusable.Select(static reason => $"--auth-file ignores a file until that is usable: {reason}"),
+            .. isAuthDisabled ? [AuthDisabled] : Array.Empty<string>(),
+        ];
         foreach (var problem in problems.Except(_problems))
         {
-            logger.LogWarning("--auth-file ignores a file until that is usable: {Reason}", problem);
+            logger.LogWarning("{Problem}", problem);
         }
 
         _problems = problems;

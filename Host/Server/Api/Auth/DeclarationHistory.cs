@@ -22,17 +22,19 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
     /// <param name="isKnown">Whether the member has recorded files before.</param>
     public DeclarationHistory Offer(MemberId member, Bytes fingerprint, bool isKnown, DeclaringMembers members)
     {
-        var next = With(member, fingerprint);
-        var held = next.HeldBy(member)!;
-
         // The members of a restored cluster with outdated files are a majority too, but none of them has gone back.
-        var goesBack = isKnown && HeldBy(member)?.Fingerprint != fingerprint;
-        return (held.IsPending || goesBack) && members.IsMajority(held.Members) ? next.Adopt(held) : next;
+        var goesBack = isKnown && HeldBy(member)?.Fingerprint != fingerprint && fingerprint != Current;
+        var next = With(member, fingerprint, goesBack);
+        var held = next.HeldBy(member)!;
+        return (held.IsPending || held.IsRecalled) && members.IsMajority(held.Members) ? next.Adopt(held) : next;
     }
 
     /// <summary>Records a version that the member has applied. It is current unless another one is.</summary>
     public DeclarationHistory WithApplied(MemberId member, Bytes fingerprint)
-        => With(member, fingerprint) is var next && Current.IsEmpty ? next.Adopt(next.HeldBy(member)!) : next;
+    {
+        var next = With(member, fingerprint, goesBack: false);
+        return Current.IsEmpty ? next.Adopt(next.HeldBy(member)!) : next;
+    }
 
     public DeclarationHistory Without(MemberId member) => Keeping(holders => holders.Remove(member));
 
@@ -43,26 +45,38 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
             .Where((version, age) => age < versionsKept || !version.Members.IsEmpty),
     ]);
 
-    private DeclarationHistory With(MemberId member, Bytes fingerprint)
+    private DeclarationHistory With(MemberId member, Bytes fingerprint, bool goesBack)
     {
-        var versions = Without(member).Versions;
-        return new(versions.FirstOrDefault(one => one.Fingerprint == fingerprint) is { } known
-            ? versions.Replace(known, known with { Members = known.Members.Add(member) })
-            : versions.Add(new(fingerprint, [member], IsPending: true)));
+        var versions = HeldBy(member)?.Fingerprint == fingerprint ? Versions : Without(member).Versions;
+        if (versions.FirstOrDefault(one => one.Fingerprint == fingerprint) is not { } known)
+        {
+            return new(versions.Add(new(fingerprint, [member], IsPending: true, IsRecalled: false)));
+        }
+
+        var isRecalled = known.IsRecalled || (goesBack && !known.IsPending);
+        var held = known with { Members = known.Members.Add(member), IsRecalled = isRecalled };
+        return new(versions.Replace(known, held));
     }
 
-    private DeclarationHistory Adopt(DeclaredVersion version)
-        => new(Versions.Remove(version).Insert(0, version with { IsPending = false }));
+    private DeclarationHistory Adopt(DeclaredVersion version) => new(
+    [
+        .. Versions.Remove(version).Prepend(version with { IsPending = false })
+            .Select(static one => one with { IsRecalled = false }),
+    ]);
 
     // A pending version that nobody has is forgotten, so that it still counts as new if it comes again.
     private DeclarationHistory Keeping(Func<ImmutableSortedSet<MemberId>, ImmutableSortedSet<MemberId>> holders) => new(
     [
-        .. Versions.Select(version => version with { Members = holders(version.Members) })
-            .Where(static version => !(version.IsPending && version.Members.IsEmpty)),
+        .. from version in Versions
+           let members = holders(version.Members)
+           where !(version.IsPending && members.IsEmpty)
+           select version with { Members = members, IsRecalled = version.IsRecalled && !members.IsEmpty },
     ]);
 }
 
 /// <param name="Fingerprint">The digest of an auth file, or the bcrypt hash of a password.</param>
 /// <param name="Members">Those that had this version last.</param>
 /// <param name="IsPending">Whether it has never been the current one.</param>
-internal sealed record DeclaredVersion(Bytes Fingerprint, ImmutableSortedSet<MemberId> Members, bool IsPending);
+/// <param name="IsRecalled">Whether a member has gone back to it since the last change of the current one.</param>
+internal sealed record DeclaredVersion(
+    Bytes Fingerprint, ImmutableSortedSet<MemberId> Members, bool IsPending, bool IsRecalled);

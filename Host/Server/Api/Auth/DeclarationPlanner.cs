@@ -32,10 +32,13 @@ internal sealed class DeclarationPlanner(
         var counted = isFirst ? DeclaringMembers.Alone(self) : members.Except(before.MembersWithoutFile);
         var record = await WithOfferAsync(before, auth, counted);
 
-        List<string> warnings = [];
-        var now = applied?.File.Digest == record.File.Current ? applied : null;
+        // Before the record began, other members may have applied their own files over this one's.
+        var joinsRecord = stored.File.HeldBy(self) is null && members.All.Count > 1;
+        var isUnchanged = applied?.File.Digest == record.File.Current && before.File.Current == record.File.Current;
+        var now = isUnchanged && !joinsRecord ? applied : null;
         var isFileInForce = IsInForce(record.File);
-        if (isFileInForce && (now is null || before.File.Current != record.File.Current))
+        List<string> warnings = [];
+        if (isFileInForce && (now is null || DeclaredGrants.HasNamesToPrune(declared.File, record, auth)))
         {
             (record, now) = (record.WithNames(declared.File), new(declared.File, []));
             auth = DeclaredGrants.Apply(declared.File, record, auth);
@@ -128,7 +131,7 @@ internal sealed class DeclarationPlanner(
     {
         return declared.Passwords.Keys.Order(NameOrder.Instance)
             .Select(user => Obstacle(record.PasswordsOf(user), $"password of the user {user}", "use a new password"))
-            .Prepend(Obstacle(record.File, "--auth-file", "add an empty role to it, which makes it a new file"))
+            .Prepend(Obstacle(record.File, "--auth-file", "add an empty role to it"))
             .OfType<string>();
 
         string? Obstacle(DeclarationHistory history, string what, string renewal) => history.HeldBy(self)! switch
@@ -137,7 +140,7 @@ internal sealed class DeclarationPlanner(
             { IsPending: true } held => $"this member's {what} applies once most members have it, and "
                 + $"{held.Members.Count} of {members.All.Count} do; give all members the same files",
             var held when members.IsMajority(held.Members) => $"the cluster has recorded a newer {what}, which stays "
-                + $"although most members have this earlier one; give them the newer one, or {renewal}",
+                + $"although most members have this earlier one; give them the newer one, or to apply this, {renewal}",
             _ => $"the cluster has recorded a newer {what}, which stays unless most members go back to this one; "
                 + "give all members the same files",
         };

@@ -86,7 +86,7 @@ internal sealed record DeclarationRecord(
         => new(fields.String(1), new(fields.Messages(2, ReadVersion)));
 
     private static DeclaredVersion ReadVersion(ProtoFields fields)
-        => new(fields.Bytes(1), [.. fields.Messages(2, ReadMember)], fields.Bool(3));
+        => new(fields.Bytes(1), [.. fields.Messages(2, ReadMember)], fields.Bool(3), fields.Bool(4));
 
     private static MemberId ReadMember(ProtoFields fields) => new(fields.UInt64(1));
 
@@ -103,5 +103,6 @@ internal sealed record DeclarationRecord(
         writer.Bytes(1, version.Fingerprint.Span);
         writer.Messages(2, version.Members, Write);
         writer.Bool(3, version.IsPending);
+        writer.Bool(4, version.IsRecalled);
     }
 }

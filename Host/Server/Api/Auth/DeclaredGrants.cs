@@ -21,6 +21,9 @@ internal static class DeclaredGrants
         return file.Users.Aggregate(auth, (state, user) => WithUser(state, user, file.Prunes));
     }
 
+    public static bool HasNamesToPrune(AuthFile file, DeclarationRecord record, AuthState auth)
+        => file.Prunes && DroppedUsers(file, record, auth).Concat(DroppedRoles(file, record, auth)).Any();
+
     /// <summary>A warning for each grant that <c>prune</c> would end.</summary>
     public static IEnumerable<string> Leftovers(AuthFile file, DeclarationRecord record, AuthState auth)
     {

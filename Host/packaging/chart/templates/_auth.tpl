@@ -35,16 +35,24 @@ actor-etcd/password-versions: {{ join "," $versions | quote }}
 {{- end -}}
 {{- end -}}
 
-{{/* The file comes from the pod itself. A ConfigMap would change in old pods, which lack the new users' Secrets. */}}
+{{/*
+The file comes from the pod itself. A ConfigMap would change in old pods, which lack the new users' Secrets. A kubelet
+neither mounts nor updates a volume that lacks a required Secret, so only root's is required.
+*/}}
 {{- define "actor-etcd.authVolume" -}}
 name: auth
 projected:
   defaultMode: 288 # 0440
   sources:
+    {{- if .Values.auth.enabled }}
     - downwardAPI:
         items: [{path: auth.json, fieldRef: {fieldPath: "metadata.annotations['actor-etcd/auth-file']"}}]
+    {{- end }}
     {{- range include "actor-etcd.passwordSecrets" . | fromJsonArray }}
-    - secret: {name: {{ quote . }}, items: [{key: password, path: {{ . }}.password}]}
+    - secret:
+        name: {{ quote . }}
+        items: [{key: password, path: {{ . }}.password}]
+        optional: {{ ne . $.Values.auth.rootPasswordSecret }}
     {{- end }}
 {{- end -}}
 

@@ -44,9 +44,7 @@ env:
   {{- with .Values.auth.rootPasswordSecret }}
   - {name: ETCDCTL_USER, value: root}
   - {name: ETCDCTL_PASSWORD, valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}}
-  {{- end }}
-  {{- if .Values.auth.enabled }}
-  - {name: ROOT_PASSWORD_FILE, value: /etc/etcd/auth/{{ .Values.auth.rootPasswordSecret }}.password}
+  - {name: ROOT_PASSWORD_FILE, value: /etc/etcd/auth/{{ . }}.password}
   {{- end }}
   {{- with .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}
@@ -62,7 +60,7 @@ volumeMounts:
   {{- range $volume, $_ := include "actor-etcd.secrets" . | fromJson }}
   - {name: {{ $volume }}, mountPath: /etc/etcd/{{ $volume }}, readOnly: true}
   {{- end }}
-  {{- if .Values.auth.enabled }}
+  {{- if .Values.auth.rootPasswordSecret }}
   - {name: auth, mountPath: /etc/etcd/auth, readOnly: true}
   {{- end }}
   {{- if .Values.backup.existingClaim }}

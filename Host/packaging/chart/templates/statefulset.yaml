@@ -98,7 +98,7 @@ spec:
         - name: {{ $volume }}
           secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440
         {{- end }}
-        {{- if .Values.auth.enabled }}
+        {{- if .Values.auth.rootPasswordSecret }}
         - {{ include "actor-etcd.authVolume" . | indent 10 | trim }}
         {{- end }}
         {{- with .Values.backup.existingClaim }}

@@ -39,6 +39,8 @@ internal sealed record AccessModel
 
     private ImmutableHashSet<(string Item, string Value)> EverCurrent { get; init; } = [];
 
+    private ImmutableHashSet<(string Item, string Value)> Recalled { get; init; } = [];
+
     private ImmutableDictionary<(ulong Member, string Item), string> Held { get; init; } = [];
 
     private ImmutableHashSet<string> DeclaredNames { get; init; } = [];
@@ -65,13 +67,21 @@ internal sealed record AccessModel
         foreach (var (item, value) in passwords.Append(new(FileItem, file.Json)))
         {
             var goesBack = Held.ContainsKey((member, FileItem)) && Held.GetValueOrDefault((member, item)) != value;
-            next = next with { Held = next.Held.SetItem((member, item), value) };
-            if (HasMajority(item, value) && (goesBack || !EverCurrent.Contains((item, value))))
+            var recalled = next.Recalled.Where(one => Holders(one.Item, one.Value) > 0).ToImmutableHashSet();
+            var isRecall = goesBack && value != Current.GetValueOrDefault(item);
+            next = next with
+            {
+                Held = next.Held.SetItem((member, item), value),
+                Recalled = isRecall && EverCurrent.Contains((item, value)) ? recalled.Add((item, value)) : recalled,
+            };
+            var isWanted = next.Recalled.Contains((item, value)) || !EverCurrent.Contains((item, value));
+            if (HasMajority(item, value) && isWanted)
             {
                 next = next with
                 {
                     Current = next.Current.SetItem(item, value),
                     EverCurrent = next.EverCurrent.Add((item, value)),
+                    Recalled = next.Recalled.Except(next.Recalled.Where(one => one.Item == item)),
                 };
             }
         }
@@ -103,8 +113,10 @@ internal sealed record AccessModel
 
         return next with { DeclaredNames = next.DeclaredNames.Intersect(next.Names()) };
 
-        bool HasMajority(string item, string value) => Current.IsEmpty
-            || 2 * members.Count(one => next.Held.GetValueOrDefault((one, item)) == value) > members.Count;
+        int Holders(string item, string value)
+            => members.Count(one => next.Held.GetValueOrDefault((one, item)) == value);
+
+        bool HasMajority(string item, string value) => Current.IsEmpty || 2 * Holders(item, value) > members.Count;
 
         bool IsInForce(string item, string value)
             => next.Current.GetValueOrDefault(item) == value && HasMajority(item, value);

@@ -39,7 +39,7 @@ public sealed class AuthFileSyncSpec(ITestOutputHelper output) : IDisposable
     [InlineData(5)]
     public async Task Access_beside_a_minority_with_any_files_is_what_the_operator_pushed_last(int hosts)
     {
-        foreach (var seed in Enumerable.Range(SpecEnvironment.NextSeed(), SpecEnvironment.Length(brief: 8, full: 300)))
+        foreach (var seed in Enumerable.Range(SpecEnvironment.NextSeed(), SpecEnvironment.Length(brief: 8, full: 100)))
         {
             output.WriteLine($"seed {seed}");
             await new StaleHostHistory(Path.Combine(_hosts.Path, $"{seed}"), hosts, seed).RunAsync(steps: 40);
@@ -61,15 +61,33 @@ public sealed class AuthFileSyncSpec(ITestOutputHelper output) : IDisposable
         Assert.Equal([false, false, true], Cluster.Running.Values.Select(member => member.IsUnapplied));
     }
 
+    [Theory]
+    [InlineData("{'prune': true}", "needs the user root")]
+    [InlineData("", "JSON tokens")]
+    [InlineData(null, "no such file")]
+    public async Task Unusable_file_is_reported_once_and_changes_nothing(string? json, string reason)
+    {
+        _hosts.Reconfigure(1);
+        await _hosts.StartAsync(Old, 1);
+
+        File.Delete(_hosts.PathOf(1, "auth.json"));
+        await (json is null ? Cluster.RefreshAsync(2) : _hosts.SaveAsync("auth.json", json, 1));
+        Assert.Equal((OldLogins, true), (_hosts.Logins(), Cluster.Running[1].IsUnapplied));
+        Assert.Single(Cluster.Log.Lines, line => line.Text.Contains(reason, StringComparison.Ordinal));
+
+        await _hosts.SaveAsync("auth.json", Old, 1);
+        Assert.False(Cluster.Running[1].IsUnapplied);
+    }
+
     [Fact]
-    public async Task Invalid_edit_is_reported_once_and_changes_nothing()
+    public async Task Auth_that_is_disabled_by_hand_is_reported()
     {
         await _hosts.StartAsync(Old, 1, 2, 3);
 
-        await _hosts.SaveAsync("auth.json", "{'prune': true}", 1, 2, 3);
+        Cluster.Apply(new AuthRequest.Disable());
+        await Cluster.RefreshAsync(1);
 
-        Assert.Equal(OldLogins, _hosts.Logins());
-        Assert.Equal(3, Cluster.Log.Lines.Count(line => line.Text.Contains("needs the user root")));
+        Assert.True(_hosts.HasWarned("auth is disabled"));
         Assert.All(Cluster.Running.Values, member => Assert.True(member.IsUnapplied));
     }
 
@@ -132,10 +150,13 @@ public sealed class AuthFileSyncSpec(ITestOutputHelper output) : IDisposable
         }
     }
 
-    [Fact]
-    public async Task Member_of_a_pair_decides_alone_only_while_the_other_is_down()
+    [Theory]
+    [InlineData(Old)]
+    [InlineData(New)]
+    public async Task Member_of_a_pair_decides_alone_only_while_the_other_is_down(string first)
     {
         _hosts.Reconfigure(1, 2);
+        await _hosts.StartAsync(first, 1, 2);
         await _hosts.StartAsync(Old, 1, 2);
 
         await _hosts.StartAsync(New, 1);

@@ -67,6 +67,20 @@ public sealed class AuthFileUpgradeSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Files_that_one_member_applied_without_the_record_are_undone_even_if_it_joins_that_last()
+    {
+        Cluster.SupportsRecord = false;
+        await _hosts.SaveAsync("auth.json", New, 1, 2);
+        await _hosts.StartAsync(Old, 3);
+        Assert.Equal("ci: root:old", _hosts.Logins());
+
+        Cluster.SupportsRecord = true;
+        await Cluster.RefreshAsync(2);
+
+        Assert.Equal("root:new", _hosts.Logins());
+    }
+
+    [Fact]
     public async Task Change_at_a_start_beside_an_older_member_applies_without_the_record()
     {
         Cluster.SupportsRecord = false;

@@ -31,6 +31,7 @@ public sealed class PasswordFileSpec : IDisposable
     [InlineData(0, 0, "1 to 72 bytes")]
     [InlineData('x', 73, "1 to 72 bytes")]
     [InlineData(0xE4, 1, "UTF-8 text")]
+    [InlineData(0, 2, "UTF-8 text")]
     public async Task Unusable_password_file_keeps_auth_from_being_enabled_and_later_changes_nothing(
         int letter, int length, string reason)
     {
