@@ -6,9 +6,9 @@ of every key that was admitted with more memory, compact, and accept a put again
 import argparse
 import os
 
+from cgroups import MemoryCgroup
 from local_cluster import LocalCluster, encode
 from memory import ALL, call, metric
-from memory_cgroup import MemoryCgroup
 
 # The length of the keys, and their order. Random keys leave the index's leaves partly empty.
 CASES = {"short": (9, ""), "typical": (60, "--sequential-keys"), "long": (1000, "")}

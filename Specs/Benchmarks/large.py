@@ -20,9 +20,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cases import kubernetes as kube
+from cgroups import MemoryCgroup
 from local_cluster import LocalCluster, encode
 from memory import metric
-from memory_cgroup import MemoryCgroup
 from open_loop import OpenLoop
 from tenants import MAPS, installed_kubernetes
 

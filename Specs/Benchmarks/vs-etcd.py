@@ -8,12 +8,12 @@ import statistics
 import sys
 import time
 
-from cases import catch_up, counts, failover, kubernetes, loads, onset, reconnect, scale, stability, stalls, zones
+from cases import catch_up, counts, failover, kubernetes, loads, onset, reconnect, rented, scale, stability, stalls, zones
 from contender import Contender
 
 CASES = {case.__name__: case for case in (
     loads.requests, loads.lists, loads.watch, loads.light, loads.memory, kubernetes.kubernetes, failover.failover,
-    counts.counts, reconnect.reconnect,
+    counts.counts, reconnect.reconnect, rented.small_disk, rented.small_cpu,
     zones.zones, onset.onset, stability.saturated, stability.throttled, stability.distant,
     scale.start, scale.keys, scale.burst, scale.watchers, scale.leases, scale.expiry,
     stalls.join, catch_up.catch_up, stalls.checkpoint, stalls.maintenance)}
