@@ -77,9 +77,11 @@ internal sealed class GrpcChannel : IAsyncDisposable
     {
         Socket? socket = null;
 
-        // A loopback connect returns immediately. Elsewhere, only closing the socket can time it out.
-        bool isNear = address is IPEndPoint ip && IPAddress.IsLoopback(ip.Address);
-        using var limit = new CancellationTokenSource(isNear ? Timeout.InfiniteTimeSpan : options.ConnectTimeout);
+        // Only closing the socket can time out a TCP connect, and even a loopback port may drop packets.
+        int limitMs = options.ConnectTimeout == Timeout.InfiniteTimeSpan
+            ? Timeout.Infinite
+            : (int)Math.Clamp(options.ConnectTimeout.TotalMilliseconds, 1, int.MaxValue);
+        using var limit = new CancellationTokenSource(limitMs);
         try
         {
             // A single address needs no other thread, whose start would delay a short command.
@@ -89,13 +91,14 @@ internal sealed class GrpcChannel : IAsyncDisposable
             using var closing = limit.Token.Register(socket.Dispose);
             if (address is not DnsEndPoint)
             {
+                // Closing does not wake a connect that waits for the backlog of a Unix socket, but this ends it.
+                socket.SendTimeout = address is UnixDomainSocketEndPoint ? limitMs : Timeout.Infinite;
                 socket.Connect(address);
+                socket.SendTimeout = Timeout.Infinite;
             }
 
-            // The kernel also accepts connections for a frozen server. To a socket, zero means no limit.
-            socket.ReceiveTimeout = options.ConnectTimeout == Timeout.InfiniteTimeSpan
-                ? 0
-                : (int)Math.Clamp(options.ConnectTimeout.TotalMilliseconds, 1, int.MaxValue);
+            // The kernel also accepts connections for a frozen server.
+            socket.ReceiveTimeout = limitMs;
             SslStream? tls = options.Tls == null
                 ? null
                 : ClientHandshake.Make(new NetworkStream(socket, ownsSocket: false), options.Tls);

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -50,6 +53,27 @@ public sealed class GrpcChannelSpec
             Assert.Equal(message, await call.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60)));
             Assert.False((await call.TryReadAsync()).HasValue);
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Blocking_connect_to_a_local_listener_with_a_full_backlog_times_out(bool isUnix)
+    {
+        using var dir = new TempDir();
+        EndPoint address = isUnix
+            ? new UnixDomainSocketEndPoint(Path.Combine(dir.Path, "s"))
+            : new IPEndPoint(IPAddress.Loopback, FreePorts.Next());
+        using Socket listener = Dialer.SocketFor(address);
+        listener.Bind(address);
+        listener.Listen(0);
+        using Socket queued = await Dialer.ConnectAsync(address, CancellationToken.None);
+        Assert.True(listener.Poll(TimeSpan.FromSeconds(60), SelectMode.SelectRead));
+
+        var options = new GrpcChannelOptions { IsBlocking = true, ConnectTimeout = TimeSpan.FromMilliseconds(100) };
+        GrpcCallException failure = await Assert.ThrowsAsync<GrpcCallException>(
+            () => Task.Run(() => GrpcChannel.Connect(address, "local", options)).WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal("cannot connect to local: timed out", failure.Detail);
     }
 
     [Fact]
