@@ -8,6 +8,7 @@ namespace ActorEtcd.Host.Client.EtcdClient;
 internal sealed record ClientEndpoint(string Text, EndPoint Address, string Authority, string Host, bool? IsSecure)
 {
     private const int DefaultPort = 2379;
+    private const int HostLengthMax = 254;
 
     /// <summary>The cluster that must respond here before a client that does not block uses it; null for any.</summary>
     public ulong? ClusterId { get; init; }
@@ -40,6 +41,19 @@ internal sealed record ClientEndpoint(string Text, EndPoint Address, string Auth
         host = host.Length == 0 ? "localhost" : host;
         EndPoint address = AddressOf(host) is { } ip ? new IPEndPoint(ip, port) : new DnsEndPoint(host, port);
         return new ClientEndpoint(text, address, rest, host, isSecure);
+    }
+
+    /// <returns>Null if no socket can have that path, or no host that name.</returns>
+    public static ClientEndpoint? TryParse(string text)
+    {
+        try
+        {
+            return Parse(text) is { Host.Length: <= HostLengthMax } endpoint ? endpoint : null;
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
     }
 
     // Parses the common form directly, which avoids JIT-compiling the runtime's parser.

@@ -6,9 +6,10 @@ namespace ActorEtcd.Host.Server.Diagnosis;
 /// </summary>
 internal enum Cause
 {
+    SplitBrain,
+    CertificateExpired,
     NoResponse,
     OtherCluster,
-    CertificateExpired,
     Unreachable,
     FullDisk,
     StalledDisk,

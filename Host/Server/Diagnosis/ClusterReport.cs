@@ -7,7 +7,10 @@ namespace ActorEtcd.Host.Server.Diagnosis;
 internal sealed record ClusterReport(IReadOnlyList<MemberReport> Members, DateTimeOffset Now)
 {
     /// <summary>Endpoints at which a server responded that is no member of this cluster.</summary>
-    public IReadOnlyList<string> Strangers { get; init; } = [];
+    public IReadOnlyList<Stranger> Strangers { get; init; } = [];
+
+    /// <summary>The parts of a split brain; none if the cluster is whole.</summary>
+    public IReadOnlyList<Side> Sides { get; init; } = [];
 
     /// <summary>Whether the members were asked with neither a token nor a certificate.</summary>
     public bool IsCallerAnonymous { get; init; }
@@ -32,6 +35,10 @@ internal sealed record ClusterReport(IReadOnlyList<MemberReport> Members, DateTi
     /// <summary>A pair that has a leader needs only that.</summary>
     public int Quorum => HasLeader && PairFindings.StateOf(this) is not null ? 1 : (Voters.Count / 2) + 1;
 
+    /// <summary>A leader notices the loss of its quorum only after an election timeout.</summary>
+    public bool HasQuorum
+        => HasLeader && Voters.Count(voter => voter.Responds || Leader?.Reaches(voter) != false) >= Quorum;
+
     /// <summary>The highest value of a gauge among the members; 0 if none has it.</summary>
     public double Highest(string metric) => Members.Max(member => member.Value(metric)) ?? 0;
 
@@ -49,4 +56,11 @@ internal sealed record ClusterReport(IReadOnlyList<MemberReport> Members, DateTi
         .Where(entry => entry.Id == member.HexId)
         .OrderByDescending(static entry => entry.Ready)
         .FirstOrDefault();
+
+    /// <param name="IsRelated">Whether it has this cluster's id, or knows some of its members.</param>
+    internal sealed record Stranger(string Endpoint, bool IsRelated);
+
+    /// <param name="Responding">Members that have the same member list.</param>
+    /// <param name="Listed">That list.</param>
+    internal sealed record Side(IReadOnlyList<MemberReport> Responding, IReadOnlyList<MemberReport> Listed);
 }

@@ -9,7 +9,7 @@ internal sealed record Finding(
 {
     public Verdict Severity => Cause is Cause.NoResponse or Cause.NoQuorum or Cause.WritesStalled or Cause.NoDiskSpace
         or Cause.Corrupt or Cause.Fenced or Cause.NoSpace or Cause.StandbyDiverged or Cause.StandbyLoading
-        or Cause.StandbyPromoting
+        or Cause.StandbyPromoting or Cause.SplitBrain
         ? Verdict.NotServing
         : Verdict.AtRisk;
 

@@ -13,7 +13,14 @@ internal sealed class Findings
         Cluster = cluster;
         if (cluster.Responding.Count == 0)
         {
-            All = [ReachFindings.NoResponse(cluster)];
+            All = [.. ExpiryFindings.Of(cluster).Append(ReachFindings.NoResponse(cluster)).OrderBy(CauseOf)];
+            return;
+        }
+
+        // All other advice assumes one cluster, and could make the operator give up the wrong side.
+        if (cluster.Sides.Count > 0)
+        {
+            All = [QuorumFindings.SplitBrain(cluster)];
             return;
         }
 
@@ -22,9 +29,10 @@ internal sealed class Findings
             .. ReachFindings.Of(cluster), .. LinkFindings.Of(cluster), .. ConditionFindings.Of(cluster),
             .. PairFindings.Of(cluster), .. QuorumFindings.Of(cluster), .. SpaceFindings.Of(cluster),
             .. AlarmFindings.Of(cluster), .. CopyFindings.Of(cluster), .. SetUpFindings.Of(cluster),
+            .. ExpiryFindings.Of(cluster),
         ];
         var unexplained = ConditionFindings.Unexplained(cluster, specific);
-        All = [.. specific.Concat(unexplained).OrderBy(static finding => finding.Cause)];
+        All = [.. specific.Concat(unexplained).OrderBy(CauseOf)];
     }
 
     public ClusterReport Cluster { get; }
@@ -34,9 +42,11 @@ internal sealed class Findings
 
     public Verdict Verdict => All.Select(static finding => finding.Severity).DefaultIfEmpty().Max();
 
-    /// <summary>"unknown", "healthy", or the cause of the member's first finding.</summary>
+    /// <summary>"unknown", the cause of the member's first finding, what else it lacks, or "healthy".</summary>
     public string StateOf(MemberReport member) => !member.Responds ? Wording.Label(Cause.Unknown)
         : All.FirstOrDefault(finding => finding.IsAbout(member)) is { } first ? Wording.Label(first.Cause)
+        : !member.HasLeader ? Wording.Label(Cause.NoLeader)
+        : !Cluster.HasQuorum ? Wording.Label(Cause.NoQuorum)
         : Wording.Label(Verdict.Healthy);
 
     /// <summary>Writes the verdict and the findings as fields of the current object.</summary>
@@ -64,4 +74,6 @@ internal sealed class Findings
 
         json.WriteEndArray();
     }
+
+    private static Cause CauseOf(Finding finding) => finding.Cause;
 }

@@ -29,6 +29,9 @@ internal sealed record MemberReport(ulong Id, string Name)
     /// <summary>Why it did not respond, or responded only in part; otherwise empty.</summary>
     public string Error { get; init; } = "";
 
+    /// <summary>False if no request went to it, so that its silence says nothing.</summary>
+    public bool IsAsked { get; init; } = true;
+
     public string HexId => new MemberId(Id).ToString();
 
     public bool Responds => Status is not null || Metrics is not null;
@@ -36,6 +39,9 @@ internal sealed record MemberReport(ulong Id, string Name)
     public bool IsActorEtcd => Metrics?.Release is not null;
 
     public bool HasLeader => Status is { } status ? status.Leader != 0 : Value("etcd_server_has_leader") == 1;
+
+    /// <summary>Whether it takes itself for the leader.</summary>
+    public bool Leads => Status is { } status ? status.Leader == Id : Value("etcd_server_is_leader") == 1;
 
     /// <summary>Null if that is unknown.</summary>
     public string? Program => Metrics switch
@@ -56,6 +62,10 @@ internal sealed record MemberReport(ulong Id, string Name)
             Endpoint = listed.ClientURLs.FirstOrDefault() ?? "",
         };
 
+    /// <summary>Its own list may be older than that of another member.</summary>
+    public MemberReport AsListedIn(MemberReport entry)
+        => this with { Name = entry.Name, Listed = entry.Listed, IsLearner = entry.IsLearner };
+
     public double? Value(string metric) => Metrics?.Value(metric);
 
     /// <summary>How much a counter has grown between the two scrapes.</summary>
@@ -69,6 +79,9 @@ internal sealed record MemberReport(ulong Id, string Name)
     {
         var isUp = 1 - Metrics?.Value("actor_etcd_peer_link_down", "peer", peer.HexId)
             ?? Metrics?.Value("etcd_network_active_peers", "Remote", peer.HexId);
-        return isUp is null ? null : isUp == 1;
+
+        // etcd has no series for a link that has never been up, and can count a peer twice.
+        var isEtcd = Metrics is { Release: null } && peer.Id != 0 && peer.Id != Id;
+        return isUp is not null ? isUp > 0 : isEtcd ? false : null;
     }
 }

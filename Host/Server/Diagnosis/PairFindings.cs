@@ -56,6 +56,9 @@ internal static class PairFindings
             $"{Gauge} is {problem.Reason.Label()} at {Wording.Names(reporters)}{Details(reporters[0])}",
             $"{problem.Next}: docs/operating/arbiter.md")).DistinctBy(static finding => finding.Cause);
 
+    public static bool ContinuesAlone(MemberReport member)
+        => member.Metrics?.Value(Gauge, "reason", PairReason.HeldHere.Label()) == 1;
+
     private static string Details(MemberReport member) => member.Readiness?.Pair is { } pair ? $"; {pair.Reason}" : "";
 
     private static MemberReport[] Reporters(ClusterReport cluster, PairReason reason) => cluster.Voters.Count == 2

@@ -10,10 +10,7 @@ internal static class QuorumFindings
     public static IEnumerable<Finding> Of(ClusterReport cluster)
     {
         var (voters, quorum) = (cluster.Voters, cluster.Quorum);
-
-        // A leader notices the loss of its quorum only after an election timeout.
-        var lost = voters.Count(voter => !voter.Responds && cluster.Leader?.Reaches(voter) == false);
-        if (!cluster.HasLeader || voters.Count - lost < quorum)
+        if (!cluster.HasQuorum)
         {
             yield return NoQuorum(cluster);
             yield break;
@@ -54,17 +51,54 @@ internal static class QuorumFindings
         }
     }
 
+    public static Finding SplitBrain(ClusterReport cluster) => new(
+        Cause.SplitBrain,
+        cluster.Responding,
+        "Members of this cluster have separate quorums, and each side can accept writes.",
+        string.Join("; ", cluster.Sides.Select(Describe)),
+        "Stop the clients. Remove no member and delete no data directory until you have chosen a side: "
+            + "docs/operating/recovery.md#choose-a-history");
+
+    private static string Describe(ClusterReport.Side side)
+    {
+        var leader = side.Responding.FirstOrDefault(static member => member.Leads);
+        var members = side.Responding.Select(static member => $"{member.Name} at {member.Endpoint}");
+        return $"one side is {string.Join(", ", members)}, with the member list {Names(side.Listed)}"
+            + (leader is null ? "" : $", led by {leader.Name}");
+    }
+
     private static Finding NoQuorum(ClusterReport cluster)
     {
         var responding = cluster.Voters.Count(static voter => voter.Responds);
         MemberReport[] emptied =
             [.. cluster.Voters.Where(static one => one.Value("actor_etcd_started_in_log_recovery") == 1)];
         var losses = emptied.Length > 0 ? $"; {Names(emptied)} started in log recovery" : "";
+        var evidence = $"responding voters: {responding} of {cluster.Voters.Count}; the quorum is {cluster.Quorum}";
+
+        // One member of a pair can continue alone.
+        var enough = PairFindings.StateOf(cluster) is null ? cluster.Quorum : 1;
+        MemberReport[] unasked = [.. cluster.Voters.Where(static voter => !voter.Responds && !voter.IsAsked)];
+        if (unasked.Length >= enough)
+        {
+            return new(
+                Cause.Unknown,
+                [],
+                $"The members that respond have no quorum, but {Names(unasked)} may serve without them.",
+                evidence,
+                "Change nothing before you have asked all members: docs/reference/diagnose.md#what-it-asks");
+        }
+
+        // Only a refused connection shows that a member does not run.
+        MemberReport[] unseen = [.. cluster.Voters.Where(
+            static voter => !voter.Responds && !voter.Error.Contains("refused", StringComparison.Ordinal))];
+        var caution = unseen.Length >= enough
+            ? $"First run this command beside {Names(unseen)}, which may serve behind a broken network. "
+            : "";
         return new(
             Cause.NoQuorum,
             [],
             "The members that respond have no quorum, and accept no writes.",
-            $"responding voters: {responding} of {cluster.Voters.Count}; the quorum is {cluster.Quorum}{losses}",
-            $"Start or reconnect the voters. If a quorum is gone for good, {Remedies.Recover}");
+            evidence + losses,
+            $"{caution}Start or reconnect the voters. If a quorum is gone for good, {Remedies.Recover}");
     }
 }

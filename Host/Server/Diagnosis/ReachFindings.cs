@@ -8,6 +8,9 @@ internal static class ReachFindings
     private const string CheckAccess = "Check the endpoints, the credentials and the network from here: "
         + "docs/reference/diagnose.md#what-it-asks";
 
+    private const string AddEndpoints =
+        "Give the client URLs of all members with --endpoints: docs/reference/diagnose.md#what-it-asks";
+
     public static Finding NoResponse(ClusterReport cluster) => new(
         Cause.NoResponse,
         cluster.Members,
@@ -17,17 +20,26 @@ internal static class ReachFindings
 
     public static IEnumerable<Finding> Of(ClusterReport cluster)
     {
-        foreach (var endpoint in cluster.Strangers)
+        foreach (var (endpoint, isRelated) in cluster.Strangers)
         {
-            yield return new(
-                Cause.OtherCluster,
-                [],
-                $"{endpoint} is no member of this cluster.",
-                "it responds with another cluster id, or with a member id that is not listed",
-                "Compare the endpoints with 'etcdctl endpoint status -w json'.");
+            var summary = $"{endpoint} is no member of this cluster.";
+            yield return isRelated
+                ? new(
+                    Cause.OtherCluster,
+                    [],
+                    summary,
+                    "it responds as a member, but is not listed, or another process has its member id",
+                    "It was removed or copied, or a listed member was forced. Delete no data directory until you know "
+                        + "which has the wanted data: docs/operating/recovery.md#choose-a-history")
+                : new(
+                    Cause.OtherCluster,
+                    [],
+                    summary,
+                    "it responds with another cluster id, or knows none of these members",
+                    "Compare the endpoints with 'etcdctl endpoint status -w json'.");
         }
 
-        foreach (var member in cluster.Members)
+        foreach (var member in cluster.Members.Where(static member => !ExpiryFindings.Silences(member)))
         {
             if (!member.Responds)
             {
@@ -54,17 +66,26 @@ internal static class ReachFindings
                 "Start it with --initial-cluster-state existing, or remove it: docs/operating/cluster.md#add-a-member");
         }
 
-        if (cluster.PeersReach(member))
+        // Peers without a quorum may be the ones that are cut off.
+        MemberReport[] witnesses = [.. cluster.Responding.Where(peer => peer.Reaches(member) == false)];
+        var isReached = cluster.PeersReach(member);
+        var isMissed = cluster.HasQuorum && !isReached && witnesses.Any(static peer => peer.HasLeader);
+        if (!member.IsAsked && !isMissed)
+        {
+            return new(Cause.Unknown, [member], $"{member.Name} was not asked.", member.Error, AddEndpoints);
+        }
+
+        if (isReached)
         {
             return new(Cause.Unknown, [member], summary, $"{member.Error}; its peers reach it", CheckAccess);
         }
 
-        MemberReport[] witnesses = [.. cluster.Responding.Where(peer => peer.Reaches(member) == false)];
+        var either = member.IsAsked ? " either" : "";
         return new(
             Cause.Unreachable,
             [member],
             summary,
-            witnesses.Length == 0 ? member.Error : $"{member.Error}; {Names(witnesses)} cannot reach it either",
+            witnesses.Length == 0 ? member.Error : $"{member.Error}; {Names(witnesses)} cannot reach it{either}",
             "Read its log, and start it. If its machine is lost: docs/operating/cluster.md#replace-a-dead-member");
     }
 }

@@ -11,7 +11,11 @@ internal static class SpaceFindings
     private static readonly Limit[] Limits =
     [
         new(Cause.Quota, "The storage quota", StorageShare,
-            "Delete keys and compact, or raise --quota-backend-bytes: docs/operating/space.md#free-space"),
+            "Delete keys and compact, or raise --quota-backend-bytes: docs/operating/space.md#free-space")
+        {
+            NextForEtcd = "Run 'etcdctl defrag' at one member at a time. If that frees too little, compact or delete "
+                + "keys and repeat it, or raise --quota-backend-bytes: docs/operating/space.md#free-space",
+        },
         new(Cause.MemoryQuota, "The memory quota",
             static one => one.Value("actor_etcd_memory_quota_used_bytes") / one.Value("actor_etcd_memory_quota_bytes"),
             "Delete keys and compact, or raise the memory limit: docs/operating/sizing.md#the-memory-quota"),
@@ -29,7 +33,7 @@ internal static class SpaceFindings
             full,
             $"{limit.Name} is {(limit.ShareOf(full[0]) >= 1 ? "full" : "nearly full")}.",
             string.Join(", ", full.Select(member => $"{member.Name} uses {Percent(limit.ShareOf(member) ?? 0)}")),
-            limit.Next);
+            full[0].IsActorEtcd ? limit.Next : limit.NextForEtcd ?? limit.Next);
 
     // ActorEtcd's quota counts the bytes in use, and etcd's the whole file.
     private static double? StorageShare(MemberReport member)
@@ -42,6 +46,8 @@ internal static class SpaceFindings
 
     private sealed record Limit(Cause Cause, string Name, Func<MemberReport, double?> ShareOf, string Next)
     {
+        public string? NextForEtcd { get; init; }
+
         /// <summary>A quota of zero is none.</summary>
         public bool IsNear(MemberReport member) => ShareOf(member) is > ShareMax and < double.PositiveInfinity;
     }

@@ -5,9 +5,9 @@ internal enum Verdict
 {
     Healthy = 0,
 
-    /// <summary>The cluster serves, but has a fault, or a member whose state is unknown.</summary>
+    /// <summary>The cluster has a fault, or a member whose state is unknown, and may well serve.</summary>
     AtRisk = 1,
 
-    /// <summary>It refuses writes or does not respond, or it is a standby that has stopped following.</summary>
+    /// <summary>It refuses writes, does not respond, has split, or is a standby that has stopped following.</summary>
     NotServing = 2,
 }

@@ -7,10 +7,12 @@ namespace ActorEtcd.Host.Tools.CommandLine;
 internal static class ClientFlags
 {
     /// <exception cref="CtlException">A flag has an invalid value.</exception>
-    public static ClusterClientOptions OptionsOf(CtlContext context)
+    public static ClusterClientOptions OptionsOf(CtlContext context) => OptionsOf(context, EndpointsOf(context));
+
+    /// <exception cref="CtlException">A flag has an invalid value.</exception>
+    public static ClusterClientOptions OptionsOf(CtlContext context, IReadOnlyList<string> endpoints)
     {
         var flags = context.Flags;
-        var endpoints = EndpointsOf(context);
         if (flags.Switch("debug"))
         {
             PrintFlags(context);
@@ -28,7 +30,7 @@ internal static class ClientFlags
         string token = flags.Text("auth-jwt-token");
         return new ClusterClientOptions
         {
-            Endpoints = [.. endpoints.Select(ClientEndpoint.Parse)],
+            Endpoints = [.. endpoints.Select(EndpointOf)],
             DialTimeout = flags.Duration("dial-timeout"),
             KeepAliveTime = flags.Duration("keepalive-time"),
             KeepAliveTimeout = flags.Duration("keepalive-timeout"),
@@ -108,6 +110,9 @@ internal static class ClientFlags
             throw new CtlException(CtlExit.Error, end.Message);
         }
     }
+
+    private static ClientEndpoint EndpointOf(string text) => ClientEndpoint.TryParse(text)
+        ?? throw CtlException.BadArguments($"invalid endpoint \"{text}\": its path or host is empty or too long");
 
     private static void PrintFlags(CtlContext context)
     {

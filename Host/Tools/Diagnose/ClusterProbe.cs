@@ -4,108 +4,80 @@ using ActorEtcd.Host.Server.Diagnosis;
 
 namespace ActorEtcd.Host.Tools.Diagnose;
 
-/// <summary>Asks the given endpoints at once, and each further member as soon as one of them lists it.</summary>
+/// <summary>Asks the given endpoints at once, and each further member as soon as another one lists it.</summary>
 internal sealed class ClusterProbe
 {
     private readonly Lock _gate = new();
-    private readonly List<(EndpointProbe Probe, Task Run)> _advertised = [];
+    private readonly List<EndpointProbe> _advertised = [];
     private readonly ClusterClientOptions _options;
     private readonly CancellationToken _deadline;
     private readonly EndpointProbe[] _given;
-    private readonly Dictionary<EndpointProbe, Task<(string? Token, string? Error)>> _logins = [];
-    private readonly Task<string?> _token;
-    private string? _loginError;
+    private readonly ProbeTokens _tokens;
 
-    private ClusterProbe(ClusterClientOptions options, CancellationToken deadline)
+    private ClusterProbe(ClusterClientOptions options, TimeSpan limit, CancellationToken deadline)
     {
         (_options, _deadline) = (options, deadline);
         _given = [.. options.Endpoints.Select(endpoint => new EndpointProbe(endpoint, options, deadline))];
-        _token = options.User is null ? Task.FromResult(options.Token) : LogInAsync();
+        _tokens = new(_given, options, patience: limit / 5);
     }
 
     public static async Task<ClusterReport> RunAsync(ClusterClientOptions options, TimeSpan limit)
     {
         using var deadline = new CancellationTokenSource(limit);
-        return await new ClusterProbe(options, deadline.Token).AskAsync();
+        return await new ClusterProbe(options, limit, deadline.Token).AskAllAsync();
     }
 
-    private async Task<ClusterReport> AskAsync()
+    private async Task<ClusterReport> AskAllAsync()
     {
-        await Task.WhenAll(_given.Select(AskGivenAsync));
-        await Task.WhenAll(_advertised.Select(static other => other.Run).Append(_token));
-        EndpointProbe[] advertised = [.. _advertised.Select(static other => other.Probe)];
-        foreach (var probe in _given.Concat(advertised))
+        await Task.WhenAll(_given.Select(probe => AskAsync(probe, _tokens.OfGivenAsync(probe), cluster: null)));
+        foreach (var probe in _given.Concat(_advertised))
         {
             probe.Close();
         }
 
-        if (_loginError is not null)
-        {
-            _options.Warn($"warning: cannot log in, so only what needs no user is shown: {_loginError}");
-        }
-
-        var report = new MemberRoster(_given, advertised).ToReport(DateTimeOffset.UtcNow, _options.Warn);
-        var certificate = _options.Tls?.Certificate;
-        return report with
-        {
-            IsCallerAnonymous = await _token is null && certificate is null,
-            CallerExpiry = certificate is null ? null : new DateTimeOffset(certificate.NotAfter),
-        };
+        var advertised = _advertised.Select(static probe => probe.Report)
+            .OrderBy(static report => report.Endpoint.Text, StringComparer.Ordinal);
+        var roster = new MemberRoster([.. _given.Select(static probe => probe.Report)], [.. advertised]);
+        var report = roster.ToReport(DateTimeOffset.UtcNow, _options.Warn);
+        return _options.Tls?.Certificate is { } certificate
+            ? report with { IsCallerAnonymous = false, CallerExpiry = new DateTimeOffset(certificate.NotAfter) }
+            : report;
     }
 
-    /// <summary>One token serves for all members, and a sick one cannot log anybody in.</summary>
-    private async Task<string?> LogInAsync()
+    /// <param name="cluster">The one that advertises the endpoint; null for a given one.</param>
+    private async Task AskAsync(EndpointProbe probe, Task<string?> token, ulong? cluster)
     {
-        Array.ForEach(_given, probe => _logins.Add(probe, probe.LogInAsync()));
-        List<string?> errors = [];
-        await foreach (var attempt in Task.WhenEach(_logins.Values))
-        {
-            var (token, error) = await attempt;
-            if (token is not null)
-            {
-                return token;
-            }
-
-            errors.Add(error);
-        }
-
-        // A refusal comes before a timeout, and says more.
-        _loginError = errors.Contains(null) ? null : errors[0];
-        return null;
-    }
-
-    // That auth is off holds only for the endpoint that says so, which may belong to another cluster.
-    private async Task<string?> TokenForAsync(EndpointProbe probe)
-        => _logins.TryGetValue(probe, out var own) && await Task.WhenAny(own, _token) == own
-            && await own is (var token, null)
-                ? token
-                : await _token;
-
-    private Task AskGivenAsync(EndpointProbe probe)
-    {
-        var token = TokenForAsync(probe);
-        return probe.RunAsync(token, list => AskOthers(list, token));
+        var run = probe.RunAsync(token);
+        await probe.Listed;
+        var list = probe.Report.List;
+        var listing = list?.Header?.ClusterId ?? 0;
+        var others = list is not null && (cluster ?? listing) == listing ? ProbesForRestOf(list) : [];
+        await Task.WhenAll(others.Select(other => AskAsync(other, _tokens.BorrowAsync(other), listing)).Append(run));
     }
 
     private bool HasTls(ClientEndpoint endpoint) => endpoint.IsSecure ?? _options.Tls is { IsDefault: true };
 
-    private void AskOthers(MemberListResponse list, Task<string?> token)
+    private List<EndpointProbe> ProbesForRestOf(MemberListResponse list)
     {
         // The token must not travel in clear text unless the caller has chosen that.
         var needsTls = _options.Endpoints.Any(HasTls);
+        var unidentified = list.Members.Where(member => !_given.Any(
+            probe => probe.Report.Header is { } own
+                && own.MemberId == member.ID && own.ClusterId == list.Header?.ClusterId));
+        var endpoints = unidentified.SelectMany(static member => member.ClientURLs).Select(ClientEndpoint.TryParse)
+            .OfType<ClientEndpoint>().Where(endpoint => !needsTls || HasTls(endpoint));
         lock (_gate)
         {
-            var unidentified = list.Members.Where(member => !_given.Any(probe => probe.Id == member.ID));
-            foreach (var endpoint in unidentified.SelectMany(static member => member.ClientURLs)
-                .Select(ClientEndpoint.Parse).Where(endpoint => !needsTls || HasTls(endpoint)))
+            var known = _advertised.Count;
+            foreach (var endpoint in endpoints)
             {
-                var asked = _given.Concat(_advertised.Select(static other => other.Probe));
-                if (!asked.Any(probe => probe.Endpoint.Address.Equals(endpoint.Address)))
+                if (!_given.Concat(_advertised).Any(probe => probe.Report.Endpoint.Address.Equals(endpoint.Address)))
                 {
-                    var probe = new EndpointProbe(endpoint, _options, _deadline);
-                    _advertised.Add((probe, probe.RunAsync(token, listed: static _ => { })));
+                    _advertised.Add(new EndpointProbe(endpoint, _options, _deadline));
                 }
             }
+
+            return _advertised[known..];
         }
     }
 }

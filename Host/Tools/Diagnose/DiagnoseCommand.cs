@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Net;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Server.Diagnosis;
 using ActorEtcd.Host.Tools.CommandLine;
@@ -68,7 +70,8 @@ internal static class DiagnoseCommand
         }
 
         Check(context);
-        var findings = new Findings(await ClusterProbe.RunAsync(ClientFlags.OptionsOf(context), LimitOf(context)));
+        var (endpoints, left) = await EndpointsAsync(context, LimitOf(context));
+        var findings = new Findings(await ClusterProbe.RunAsync(ClientFlags.OptionsOf(context, endpoints), left));
         if (context.Flags.Text("write-out") == "json")
         {
             console.Out.Write(DiagnosisJson.Report(findings).Span);
@@ -119,6 +122,8 @@ internal static class DiagnoseCommand
         var mistake = context.Arguments.Count > 0 ? "this command takes no arguments; give members with --endpoints"
             : endpoints.Count == 0 ? "give at least one member with --endpoints"
             : hasCredentials ? "an endpoint cannot hold credentials; give them with --user"
+            : endpoints.FirstOrDefault(static one => !IsValid(one.Trim())) is { } invalid
+                ? $"invalid endpoint \"{invalid}\"; use host:port, http(s)://host:port or unix(s)://path"
             : flags.Text("write-out") is not ("simple" or "table" or "json")
                 ? "the output format must be simple or json"
             : flags.IsGiven(Bundle.Name) && flags.Text(Bundle.Name).Length == 0 ? "--bundle needs the name of a file"
@@ -128,6 +133,40 @@ internal static class DiagnoseCommand
         {
             throw CtlException.BadArguments(mistake);
         }
+    }
+
+    /// <summary>The lookup of SRV records counts towards the limit, unlike the prompt for a password.</summary>
+    private static async Task<(IReadOnlyList<string> Endpoints, TimeSpan Left)> EndpointsAsync(
+        CtlContext context, TimeSpan limit)
+    {
+        if (context.Flags.Text("discovery-srv") is not { Length: > 0 } domain)
+        {
+            return (ClientFlags.EndpointsOf(context), limit);
+        }
+
+        var began = Stopwatch.GetTimestamp();
+        try
+        {
+            var endpoints = await Task.Run(() => ClientFlags.EndpointsOf(context)).WaitAsync(limit);
+            return (endpoints, TimeSpan.FromTicks(Math.Max(0, (limit - Stopwatch.GetElapsedTime(began)).Ticks)));
+        }
+        catch (TimeoutException)
+        {
+            throw CtlException.BadArguments(
+                $"the lookup of the SRV records of {domain} timed out; give --endpoints, or raise --command-timeout");
+        }
+    }
+
+    /// <summary>The client would take another scheme or port for a valid one, and ask the wrong address.</summary>
+    private static bool IsValid(string endpoint)
+    {
+        var hasKnownScheme = endpoint.Split("://", 2) is [_] or ["http" or "https" or "unix" or "unixs", _];
+        return endpoint.Length > 0 && hasKnownScheme && ClientEndpoint.TryParse(endpoint)?.Address switch
+        {
+            IPEndPoint address => address.Port != 0,
+            DnsEndPoint name => name.Port != 0 && !name.Host.Contains(':', StringComparison.Ordinal),
+            var socket => socket is not null,
+        };
     }
 
     private static TimeSpan LimitOf(CtlContext context)

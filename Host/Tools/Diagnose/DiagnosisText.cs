@@ -11,7 +11,7 @@ internal static class DiagnosisText
 
     public static string Of(Findings findings)
     {
-        List<string> lines = [.. Table(findings), "", Headline(findings.Verdict)];
+        List<string> lines = [.. Table(findings), "", Headline(findings)];
         foreach (var (index, finding) in findings.All.Index())
         {
             lines.Add($"\n{index + 1}. {finding.Summary}\n   Evidence: {finding.Evidence}\n   Next: {finding.Next}");
@@ -27,13 +27,14 @@ internal static class DiagnosisText
     }
 
     public static string RoleOf(ClusterReport cluster, MemberReport member) => member.IsLearner ? "learner"
-        : member == cluster.Leader ? "leader"
+        : (cluster.Sides.Count > 0 ? member.Leads : member == cluster.Leader) ? "leader"
         : member.Responds && member.HasLeader ? "follower"
         : member.Id != 0 ? "voter"
         : "unknown";
 
-    private static string Headline(Verdict verdict) => verdict switch
+    private static string Headline(Findings findings) => findings.Verdict switch
     {
+        _ when findings.Cluster.Sides.Count > 0 => "The cluster has split.",
         Verdict.Healthy => "The cluster is healthy.",
         Verdict.AtRisk => "The cluster is at risk.",
         _ => "The cluster is not serving.",

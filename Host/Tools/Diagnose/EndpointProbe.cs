@@ -1,8 +1,10 @@
+using System.Diagnostics;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Diagnosis;
+using static ActorEtcd.Host.Tools.Diagnose.EndpointReport;
 
 namespace ActorEtcd.Host.Tools.Diagnose;
 
@@ -12,55 +14,47 @@ namespace ActorEtcd.Host.Tools.Diagnose;
 /// </summary>
 internal sealed class EndpointProbe
 {
-    private const string TimedOut = "timed out";
-
     /// <summary>Between two looks. Their difference shows lag and slow links, whatever the load.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(1100);
 
+    /// <summary>A second look that the deadline ends sooner is no sign of a fault.</summary>
+    private static readonly TimeSpan PatienceMin = TimeSpan.FromMilliseconds(800);
+
+    private readonly TaskCompletionSource _sampled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ClusterClientOptions _options;
     private readonly CancellationToken _deadline;
     private readonly Task<GrpcChannel> _channel;
 
     public EndpointProbe(ClientEndpoint endpoint, ClusterClientOptions options, CancellationToken deadline)
     {
-        (Endpoint, _options, _deadline) = (endpoint, options, deadline);
+        (Report, _options, _deadline) = (new(endpoint), options, deadline);
         _channel = ClusterClient.DialOnceAsync(options, endpoint, deadline);
     }
 
-    public ClientEndpoint Endpoint { get; }
+    public EndpointReport Report { get; }
 
-    public StatusResponse? Status { get; private set; }
+    /// <summary>Completes when the first request for the metrics has succeeded or failed.</summary>
+    public Task Sampled => _sampled.Task;
 
-    public MemberListResponse? List { get; private set; }
+    /// <summary>Completes when the request for the member list has succeeded or failed.</summary>
+    public Task Listed => _listed.Task;
 
-    public MetricSet? Metrics { get; private set; }
+    private ClientEndpoint Endpoint => Report.Endpoint;
 
-    public MetricSet? Earlier { get; private set; }
-
-    public SafeToStopReport? Readiness { get; private set; }
-
-    public string? StatusError { get; private set; }
-
-    public string? ListError { get; private set; }
-
-    public string? MetricsError { get; private set; }
-
-    /// <summary>The member that responded; 0 if none did.</summary>
-    public ulong Id => Status?.Header?.MemberId ?? Metrics?.MemberId ?? 0;
-
-    /// <returns>The token, which is null if auth is off, or else the error.</returns>
-    public async Task<(string? Token, string? Error)> LogInAsync()
+    /// <returns>Null if auth is off, or the login fails.</returns>
+    public async Task<string?> LogInAsync()
     {
         string? token = null;
         var request = new AuthenticateRequest { Name = _options.User, Password = _options.Password };
         var error = await FailureOfAsync(
             async () => token = (await CallAsync(AdminMethods.Authenticate, request, null)).Token);
-        return (token, error == ClusterClient.AuthIsOff ? null : error);
+        Report.LoginError = error == ClusterClient.AuthIsOff ? null : error;
+        return token;
     }
 
     /// <param name="token">Completes with null if there is none.</param>
-    /// <param name="listed">Receives the member list as soon as it arrives.</param>
-    public async Task RunAsync(Task<string?> token, Action<MemberListResponse> listed)
+    public async Task RunAsync(Task<string?> token)
     {
         using var handler = MemberHttp.HandlerOf(_options.Tls, Endpoint.Address);
         using var http = new HttpClient(handler)
@@ -70,9 +64,9 @@ internal sealed class EndpointProbe
         };
         await Task.WhenAll(
             AskMetricsAsync(http),
-            FailureOfAsync(async () => Readiness = await MemberPages.ReadinessAsync(http, Url(), _deadline)),
+            FailureOfAsync(async () => Report.Readiness = await MemberPages.ReadinessAsync(http, Url(), _deadline)),
             AskStatusAsync(token),
-            AskListAsync(token, listed));
+            AskListAsync(token));
     }
 
     public void Close()
@@ -85,29 +79,62 @@ internal sealed class EndpointProbe
 
     private Uri Url() => MemberHttp.UrlOf(Endpoint, _options.Tls);
 
-    private async Task AskMetricsAsync(HttpClient http) => MetricsError = await FailureOfAsync(async () =>
+    private async Task AskMetricsAsync(HttpClient http)
     {
-        var first = await MemberPages.MetricsAsync(http, Url(), _deadline);
-        Metrics = first.MemberId != 0 ? first : throw new HttpRequestException("these are not the metrics of a member");
-        await Task.Delay(Interval, _deadline);
-        (Metrics, Earlier) = (await MemberPages.MetricsAsync(http, Url(), _deadline), first);
-    });
+        var error = await SignalAfterAsync(FailureOfAsync(SampleAsync), _sampled);
+        Report.MetricsError = error ?? await AskAgainAsync(SampleAsync);
 
-    private async Task AskStatusAsync(Task<string?> token) => StatusError = await FailureOfAsync(async () =>
+        async Task SampleAsync()
+        {
+            var sample = await MemberPages.MetricsAsync(http, Url(), _deadline);
+            (Report.Earlier, Report.Metrics) = sample.MemberId != 0
+                ? (Report.Metrics, sample)
+                : throw new HttpRequestException("these are not the metrics of a member");
+        }
+    }
+
+    private async Task AskStatusAsync(Task<string?> token)
     {
-        await _channel;
-        Status = await CallAsync(EtcdMethods.Status, new StatusRequest(), await token);
-        await Task.Delay(Interval, _deadline);
-        Status = await CallAsync(EtcdMethods.Status, new StatusRequest(), await token);
-    });
+        Report.StatusError = await FailureOfAsync(SampleAsync) ?? await AskAgainAsync(SampleAsync);
 
-    private async Task AskListAsync(Task<string?> token, Action<MemberListResponse> listed)
-        => ListError = await FailureOfAsync(async () =>
+        async Task SampleAsync()
         {
             await _channel;
-            List = await CallAsync(EtcdMethods.MemberList, new MemberListRequest(), await token);
-            listed(List);
-        });
+            Report.WasSentToken = await token is not null;
+            Report.Status = await CallAsync(EtcdMethods.Status, new StatusRequest(), await token);
+        }
+    }
+
+    private async Task AskListAsync(Task<string?> token)
+    {
+        Report.ListError = await SignalAfterAsync(FailureOfAsync(ListAsync), _listed);
+
+        async Task ListAsync()
+        {
+            await _channel;
+            Report.List = await CallAsync(EtcdMethods.MemberList, new MemberListRequest(), await token);
+        }
+    }
+
+    private static async Task<string?> SignalAfterAsync(Task<string?> request, TaskCompletionSource done)
+    {
+        try
+        {
+            return await request;
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    private async Task<string?> AskAgainAsync(Func<Task> ask)
+    {
+        await FailureOfAsync(() => Task.Delay(Interval, _deadline));
+        var began = Stopwatch.GetTimestamp();
+        var error = await FailureOfAsync(ask);
+        return error == TimedOut && Stopwatch.GetElapsedTime(began) < PatienceMin ? null : error;
+    }
 
     private async Task<TResponse> CallAsync<TRequest, TResponse>(
         GrpcMethod<TRequest, TResponse> method, TRequest request, string? token)
@@ -133,7 +160,7 @@ internal sealed class EndpointProbe
             return _deadline.IsCancellationRequested ? TimedOut
                 : failure.Detail.Replace($"cannot connect to {Endpoint.Authority}: ", "", StringComparison.Ordinal);
         }
-        catch (Exception failure) when (failure is HttpRequestException or UriFormatException)
+        catch (Exception failure) when (failure is HttpRequestException or UriFormatException or IOException)
         {
             return TlsFailure.KnownTextOf(failure) ?? failure.GetBaseException().Message;
         }

@@ -1,5 +1,4 @@
-using ActorEtcd.Host.Client.EtcdClient;
-using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Server.Diagnosis;
 
 namespace ActorEtcd.Host.Tools.Diagnose;
@@ -10,117 +9,172 @@ namespace ActorEtcd.Host.Tools.Diagnose;
 /// </summary>
 internal sealed class MemberRoster
 {
-    private const string KnownPeers = "etcd_network_known_peers";
+    private readonly EndpointReport[] _given;
+    private readonly EndpointReport[] _all;
 
-    private readonly EndpointProbe[] _given;
-    private readonly EndpointProbe[] _all;
+    /// <summary>The processes of the first endpoint's cluster, those with a leader first.</summary>
+    private readonly RunningMember[] _running;
 
-    /// <summary>Those at which a member of the first cluster that responded did.</summary>
-    private readonly EndpointProbe[] _responding;
-    private readonly MemberListResponse? _list;
-
-    public MemberRoster(EndpointProbe[] given, EndpointProbe[] advertised)
+    public MemberRoster(EndpointReport[] given, EndpointReport[] advertised)
     {
         (_given, _all) = (given, [.. given, .. advertised]);
-        var cluster = _all.Select(ClusterOf).FirstOrDefault(static id => id is not null);
-        _responding = [.. _all.Where(probe => probe.Id != 0 && (ClusterOf(probe) ?? cluster) == cluster)];
-        _list = _responding.Where(static probe => probe.List is not null)
-            .MaxBy(static probe => probe.Status?.RaftAppliedIndex ?? 0)?.List;
+        _running =
+        [
+            .. ByProcess(OfFirstCluster()).Select(static own => new RunningMember([.. own]))
+                .OrderByDescending(static member => member.Report.HasLeader),
+        ];
     }
 
-    private IEnumerable<EndpointProbe> Silent => _given.Where(static probe => probe.Id == 0);
+    private EndpointReport[] Silent => [.. _given.Where(static one => one.Id == 0)];
 
     public ClusterReport ToReport(DateTimeOffset now, Action<string> warn)
     {
-        var known = _list?.Members.Select(MemberReport.Of) ?? FromMetrics();
-        MemberReport[] members =
-            [.. known.Select(WithResponses).OrderBy(static one => one.Name, StringComparer.Ordinal)];
-        foreach (var probe in Silent)
+        var sides = SplitBrain.SidesOf(_running);
+        RunningMember[] running =
+            sides.Length > 0 ? _running : [.. _running.DistinctBy(static member => member.Report.Id)];
+        var known = sides.Length > 0
+            ? sides.SelectMany(static side => side[0].Peers).Concat(running.Select(static member => member.Report))
+            : KnownTo(running);
+        var members = MembersOf([.. known.DistinctBy(static member => member.Id)], running);
+        Warn(members, warn);
+        return new ClusterReport([.. members.OrderBy(static one => one.Name, StringComparer.Ordinal)], now)
         {
-            var failure = FailureAt(probe);
+            Sides = [.. sides.Select(static side => new ClusterReport.Side(
+                [.. side.Select(static member => member.Report)], side[0].Peers))],
+            Strangers =
+            [
+                .. from endpoint in _given
+                   let own = _running.FirstOrDefault(member => member.Endpoints.Contains(endpoint))
+                   where endpoint.Id != 0 && !(running.Contains(own) && members.Any(one => one.Id == endpoint.Id))
+                   select new ClusterReport.Stranger(endpoint.Endpoint.Text, IsRelated: own is not null),
+            ],
+            IsCallerAnonymous = running.SelectMany(static member => member.Endpoints)
+                .Any(static one => one is { Status: not null, WasSentToken: false }),
+        };
+    }
+
+    private static List<List<EndpointReport>> ByProcess(IEnumerable<EndpointReport> endpoints)
+    {
+        List<List<EndpointReport>> processes = [];
+        foreach (var endpoint in endpoints)
+        {
+            if (processes.Find(own => own.TrueForAll(endpoint.SharesProcessWith)) is { } process)
+            {
+                process.Add(endpoint);
+            }
+            else
+            {
+                processes.Add([endpoint]);
+            }
+        }
+
+        return processes;
+    }
+
+    /// <summary>The newest member list; a member without a leader may have missed changes.</summary>
+    private static IEnumerable<MemberReport> KnownTo(RunningMember[] running)
+    {
+        var newest = running.Where(static member => member.Peers.Count > 0)
+            .MaxBy(static member => (member.Report.HasLeader, member.Listed is not null, member.Report.Applied));
+        if (newest is { Listed: not null } or { Report.HasLeader: true })
+        {
+            return newest.Peers;
+        }
+
+        return running.Select(static member => member.Report)
+            .Concat(running.SelectMany(static member => member.Peers))
+            .Concat(running.SelectMany(static member => member.Endpoints
+                .SelectMany(static one => one.PeersIn(EndpointReport.ActivePeers)).Select(member.Unlisted)));
+    }
+
+    private static string FailureAt(EndpointReport one)
+        => $"{one.Endpoint.Text}: {(one.Id == 0 ? one.StatusError : "another member responds there")}";
+
+    /// <summary>A first endpoint that is silent still stands for the cluster that advertises it.</summary>
+    private IEnumerable<EndpointReport> OfFirstCluster()
+    {
+        EndpointReport[] responding = [.. _all.Where(static one => one.Id != 0)];
+        var first = _given
+            .Select(given => given.Id != 0
+                ? given
+                : responding.FirstOrDefault(one => one.List?.Members.Any(given.IsAdvertisedBy) == true))
+            .FirstOrDefault(static one => one is not null);
+        if (first is null)
+        {
+            return responding;
+        }
+
+        // A member that has just lost its data knows no peers yet.
+        EndpointReport[] witnesses = [.. responding.Where(first.SharesClusterWith)];
+        var cluster = witnesses.Prepend(first).FirstOrDefault(static one => one.Header is not null)?.Header?.ClusterId;
+        return responding.Where(one => cluster is not null && one.Header is { } header
+            ? header.ClusterId == cluster
+            : witnesses.Any(one.SharesClusterWith));
+    }
+
+    private List<MemberReport> MembersOf(MemberReport[] known, RunningMember[] running)
+    {
+        // Without a list, it is open which members the silent endpoints are. Too few of them leave a quorum unasked.
+        var missing = known.Count(member => !running.Any(one => one.Report.Id == member.Id));
+        var quorum = (known.Count(static member => !member.IsLearner) / 2) + 1;
+        bool IsAsked(MemberReport member) => Silent.Length >= missing
+            || (Silent.Length > 0 && missing - Silent.Length < quorum
+                && !running.Any(one => one.Report.Reaches(member) == true));
+
+        List<MemberReport> members = [];
+        foreach (var member in known)
+        {
+            MemberReport[] own = [.. running.Select(static one => one.Report).Where(one => one.Id == member.Id)];
+            members.AddRange(
+                own.Length > 0 ? own.Select(one => member.Listed is null ? one : one.AsListedIn(member))
+                : member.Listed is { } listed ? [AtItsUrls(member, [.. _all.Where(one => one.IsAdvertisedBy(listed))])]
+                : IsAsked(member) ? [member with { Error = Failures(Silent) }]
+                : [member with { IsAsked = false, Error = WhyUnlisted() }]);
+        }
+
+        // Without a list or its metric, a member that is down is known only by its endpoint.
+        if (running.All(static member => member.Peers.Count == 0))
+        {
+            members.AddRange(Silent.Select(static one =>
+                new MemberReport(0, one.Endpoint.Text) { Endpoint = one.Endpoint.Text, Error = FailureAt(one) }));
+        }
+
+        return members;
+    }
+
+    private static MemberReport AtItsUrls(MemberReport member, EndpointReport[] tried) => member with
+    {
+        IsAsked = tried.Any(static one => one.Id == 0),
+        Error = tried.Length > 0 ? Failures(tried) : "it advertises no client URL, or none with TLS",
+    };
+
+    private static string Failures(EndpointReport[] endpoints) => string.Join("; ", endpoints.Select(FailureAt));
+
+    private string WhyUnlisted()
+    {
+        var error = _running[0].Endpoints[0].ListError;
+        var reason = error == EtcdErrors.NotSupportedForLearner.Message
+            ? "a learner does not list the members' client URLs"
+            : $"listing the members' client URLs failed: {error}";
+        return $"it is not among the endpoints that respond, and {reason}";
+    }
+
+    private void Warn(List<MemberReport> members, Action<string> warn)
+    {
+        EndpointReport[] own = [.. _given.Where(one => _running.Any(member => member.Endpoints.Contains(one)))];
+        if (own.Length > 0 && own.All(static one => one.LoginError is not null))
+        {
+            // A refusal says more than a timeout.
+            var error = own.Select(static one => one.LoginError).MinBy(static one => one == EndpointReport.TimedOut);
+            warn($"warning: cannot log in, so only what needs no user is shown: {error}");
+        }
+
+        foreach (var failure in Silent.Select(FailureAt))
+        {
             if (!members.Any(member => member.Error.Contains(failure, StringComparison.Ordinal)))
             {
                 warn($"warning: {failure}");
             }
         }
-
-        bool IsMember(EndpointProbe probe)
-            => _responding.Contains(probe) && members.Any(member => member.Id == probe.Id);
-        return new ClusterReport(members, now)
-        {
-            Strangers =
-                [.. _given.Where(probe => probe.Id != 0 && !IsMember(probe)).Select(static one => one.Endpoint.Text)],
-        };
-    }
-
-    private static ulong? ClusterOf(EndpointProbe probe) => probe.Status?.Header?.ClusterId;
-
-    private static string FailureAt(EndpointProbe probe)
-        => $"{probe.Endpoint.Text}: {(probe.Id == 0 ? probe.StatusError : "another member responds there")}";
-
-    /// <summary>A member lists the others only once it serves, and perhaps only for a user.</summary>
-    private IEnumerable<MemberReport> FromMetrics()
-    {
-        ulong[] PeersIn(string metric) =>
-        [
-            .. from probe in _responding
-               from series in probe.Metrics?.Of(metric) ?? []
-               where series.Value == 1
-               select MetricSet.IdOf(series.Label("Remote")),
-        ];
-
-        var surveyed = _responding.SelectMany(static probe => probe.Readiness?.Members ?? []).ToArray();
-        var ids = _responding.Select(static probe => probe.Id)
-            .Union(PeersIn(KnownPeers)).Union(PeersIn("etcd_network_active_peers"));
-        foreach (var id in ids)
-        {
-            var hex = new MemberId(id).ToString();
-            var entry = surveyed.FirstOrDefault(one => one.Id == hex);
-            var name = entry is { Name.Length: > 0 } ? entry.Name : hex;
-            yield return new(id, name) { IsLearner = entry?.IsLearner == true };
-        }
-
-        // Without that metric, a member that is down is known only by its endpoint.
-        foreach (var probe in PeersIn(KnownPeers).Length == 0 ? Silent : [])
-        {
-            yield return new(0, probe.Endpoint.Text) { Endpoint = probe.Endpoint.Text, Error = FailureAt(probe) };
-        }
-    }
-
-    private MemberReport WithResponses(MemberReport member)
-    {
-        EndpointProbe[] own = [.. _responding.Where(probe => probe.Id == member.Id)];
-        if (own.Length == 0)
-        {
-            return member.Id == 0 ? member : member with { Error = WhySilent(member) };
-        }
-
-        // With --listen-client-http-urls, the status and the metrics are at different endpoints.
-        var status = own.Select(static probe => probe.Status).FirstOrDefault(static one => one is not null);
-        var scraped = own.FirstOrDefault(static probe => probe.Metrics is not null);
-        var metricsSuffice = scraped?.Metrics?.Release is not null;
-        return member with
-        {
-            Endpoint = own[0].Endpoint.Text,
-            IsLearner = member.IsLearner
-                || (member.Listed is null && scraped?.Metrics?.Value("etcd_server_is_learner") == 1),
-            Status = status,
-            Metrics = scraped?.Metrics,
-            Earlier = scraped?.Earlier,
-            Readiness = scraped?.Readiness,
-            Error = scraped is null ? $"{own[0].Endpoint.Text} gave no metrics: {own[0].MetricsError}"
-                : status is null && !metricsSuffice ? $"{own[0].Endpoint.Text} gave no status: {own[0].StatusError}"
-                : "",
-        };
-    }
-
-    private string WhySilent(MemberReport member)
-    {
-        var addresses = member.Listed?.ClientURLs.Select(static url => ClientEndpoint.Parse(url).Address).ToArray();
-        var tried = addresses is null ? Silent : _all.Where(probe => addresses.Contains(probe.Endpoint.Address));
-        return string.Join("; ", tried.Select(FailureAt)) is { Length: > 0 } failures ? failures
-            : addresses is null
-                ? $"it is not among the endpoints, and listing the members failed: {_responding[0].ListError}"
-            : "it was not asked, because it advertises no client URL, or none with TLS";
     }
 }

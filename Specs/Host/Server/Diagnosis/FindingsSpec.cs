@@ -119,6 +119,8 @@ public sealed partial class FindingsSpec
         ["etcd"] = (3, ["123: etcd"], ""),
         ["etcd, large file"] = (3, ["123: etcd", "2: etcd_mvcc_db_total_size_in_bytes 900"], "quota 2"),
         ["etcd, link"] = (3, ["123: etcd", "2: etcd_network_active_peers{Local=\"2\",Remote=\"3\"} 0"], "link_down 23"),
+        ["etcd, peer counted twice"] = (3, ["123: etcd", "2: etcd_network_active_peers{Remote=\"3\"} 2"], ""),
+        ["etcd, link that was never up"] = (3, ["123: etcd", "2: never met 3", "3: never met 2"], "link_down 23"),
         ["etcd, slow disk"] = (3, ["123: etcd", "2: fsyncs"], "slow_disk 2"),
         ["etcd, isolated in a later term"] = (3, ["123: etcd", "3: no leader", "3: later term"], "no_leader 3"),
     };
@@ -153,6 +155,19 @@ public sealed partial class FindingsSpec
     [InlineData("full quota", 2)]
     public void Verdict_is_that_of_the_worst_finding(string name, int verdict)
         => Assert.Equal(verdict, (int)FindingsOf(name).Verdict);
+
+    [Theory]
+    [InlineData("no leader, no status", "no_leader")]
+    [InlineData("two down, leader not deposed yet", "no_quorum")]
+    public void Member_without_a_quorum_is_not_healthy(string name, string state)
+    {
+        var findings = FindingsOf(name);
+        Assert.Equal(state, findings.StateOf(findings.Cluster.Members[0]));
+    }
+
+    [Fact]
+    public void Full_quota_of_etcd_is_first_to_be_defragmented() => Assert.StartsWith(
+        "Run 'etcdctl defrag'", Assert.Single(FindingsOf("etcd, large file").All).Next, StringComparison.Ordinal);
 
     [Fact]
     public void Certificate_of_the_caller_that_expires_soon_is_found()
@@ -229,6 +244,9 @@ public sealed partial class FindingsSpec
         [
             .. changes.Where(static one => one.Contains("etcd_", StringComparison.Ordinal)),
             .. always,
+            .. from peer in Enumerable.Range(1, survey.Members.Count)
+               where changes.Contains("etcd") && peer != id && !changes.Contains($"never met {peer}")
+               select $"etcd_network_active_peers{{Local=\"{id}\",Remote=\"{peer}\"}} 1",
             .. RoundTrips(changes, isEarlier: false),
             "etcd_server_proposals_committed_total 90000",
             $"etcd_server_proposals_applied_total {(changes.Contains("behind") ? 999 : 1000)}",

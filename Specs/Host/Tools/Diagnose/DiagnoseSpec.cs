@@ -15,7 +15,7 @@ using static ActorEtcd.Specs.Host.Tools.Diagnose.DiagnoseTool;
 namespace ActorEtcd.Specs.Host.Tools.Diagnose;
 
 /// <summary>The command against members in this process.</summary>
-public sealed class DiagnoseSpec : IAsyncLifetime, IDisposable
+public sealed partial class DiagnoseSpec : IAsyncLifetime, IDisposable
 {
     private readonly TempDir _dir = new();
     private readonly Dictionary<string, EtcdServer> _running = [];
@@ -135,6 +135,7 @@ public sealed class DiagnoseSpec : IAsyncLifetime, IDisposable
         await StartAsync(["m1"], $"--listen-client-http-urls={http}");
         await UntilAsync("unknown m1", Endpoints("m1"), Patient);
         await UntilAsync("", Endpoints("m1", "m2"), Patient);
+        Assert.Equal(["unknown m1"], (await JsonAsync(Endpoints("m2"))).Findings());
     }
 
     [Fact]
@@ -169,6 +170,10 @@ public sealed class DiagnoseSpec : IAsyncLifetime, IDisposable
     [InlineData("--command-timeout=0s", "must be positive")]
     [InlineData("--bundle=", "name of a file")]
     [InlineData("--endpoints=http://me:planted@127.0.0.1:1", "give them with --user")]
+    [InlineData("--endpoints=127.0.0.1:port", "invalid endpoint")]
+    [InlineData("--endpoints=unix://", "invalid endpoint")]
+    [InlineData("--endpoints=dns:///127.0.0.1:1", "invalid endpoint")]
+    [InlineData("--endpoints=127.0.0.1:99999", "invalid endpoint")]
     public async Task Wrong_argument_has_an_exit_code_that_is_no_verdict(string argument, string reason)
     {
         var result = await RunAsync(Endpoints("m1"), argument);
@@ -197,12 +202,16 @@ public sealed class DiagnoseSpec : IAsyncLifetime, IDisposable
     private static IEnumerable<string> States(EtcdctlResult result)
         => result.Field("members").EnumerateArray().Select(static member => $"{member.GetProperty("state")}");
 
+    private static Task<EtcdctlResult> JsonAsync(params string[] arguments)
+        => RunAsync([Patient, "-w", "json", .. arguments]);
+
     private static string Url(int port) => $"http://127.0.0.1:{port}";
 
     private string Endpoints(params string[] names)
         => $"--endpoints={string.Join(',', names.Select(name => Url(_ports[name].Client)))}";
 
-    private Task<EtcdChannel> ConnectAsync() => EtcdChannel.ConnectAsync("127.0.0.1", _ports["m1"].Client);
+    private Task<EtcdChannel> ConnectAsync(string name = "m1")
+        => EtcdChannel.ConnectAsync("127.0.0.1", _ports[name].Client);
 
     private async Task StartAsync(string[] names, params string[] flags)
     {

@@ -1,0 +1,58 @@
+using ActorEtcd.Host.Client.Tls;
+using static ActorEtcd.Host.Server.Diagnosis.Wording;
+
+namespace ActorEtcd.Host.Server.Diagnosis;
+
+/// <summary>Certificates that have expired, or will soon.</summary>
+internal static class ExpiryFindings
+{
+    private const string Renew = "Renew it: docs/operating/certificates.md#renew-the-certificates";
+
+    /// <summary>The threshold of the alert.</summary>
+    private const double ValidSecondsMin = 21 * 86400;
+
+    /// <summary>Whether every handshake with the member has failed because its certificate has expired.</summary>
+    public static bool Silences(MemberReport member) => !member.Responds && member.Error.Split("; ").All(
+        static error => TlsFailure.IsAboutDates(error) && !TlsFailure.IsNotYetValid(error)
+            && !error.Contains("remote error", StringComparison.Ordinal));
+
+    public static IEnumerable<Finding> Of(ClusterReport cluster)
+    {
+        foreach (var member in cluster.Members.Where(Silences))
+        {
+            var summary = $"A certificate of {member.Name} has expired.";
+            yield return new(Cause.CertificateExpired, [member], summary, member.Error, Renew);
+        }
+
+        foreach (var member in cluster.Responding)
+        {
+            var files =
+                from series in member.Metrics?.Of("actor_etcd_certificate_expiry_timestamp_seconds") ?? []
+                let left = series.Value - cluster.Now.ToUnixTimeSeconds()
+                let flag = series.Label("flag") ?? ""
+                where left < ValidSecondsMin
+
+                // A file of CAs may keep an expired one beside its successor.
+                let isFatal = left <= 0 && flag.EndsWith("cert-file", StringComparison.Ordinal)
+                orderby isFatal descending, left
+                select (Evidence: $"--{flag} {Expiry(left)}", IsFatal: isFatal);
+            if (files.ToArray() is [var worst, ..] all)
+            {
+                yield return new(
+                    worst.IsFatal ? Cause.CertificateExpired : Cause.CertificateExpiring,
+                    [member],
+                    $"A certificate of {member.Name} {(worst.IsFatal ? "has expired" : "needs renewal")}.",
+                    string.Join(", ", all.Select(static file => file.Evidence)),
+                    Renew);
+            }
+        }
+
+        if ((cluster.CallerExpiry - cluster.Now)?.TotalSeconds is < ValidSecondsMin and var own)
+        {
+            var cause = own <= 0 ? Cause.CertificateExpired : Cause.CertificateExpiring;
+            yield return new(cause, [], "Your certificate needs renewal.", $"--cert {Expiry(own)}", Renew);
+        }
+    }
+
+    private static string Expiry(double left) => left <= 0 ? $"expired {Span(-left)} ago" : $"expires in {Span(left)}";
+}
