@@ -9,35 +9,25 @@ namespace ActorEtcd.Host.Member.Hosting;
 /// <summary>
 /// Makes an instance's membership in the Akka cluster follow its store.
 /// <code>
-/// Serving          the store has responded to a linearizable read: join the seed nodes, and register
-/// FindCluster      as the first seed node, join the instances that are up, and form a cluster only if there is none
+/// Serving          the store has responded to a linearizable read: register
 /// Register         tell the others, through the store, that this instance reads their records
 /// Downed           the resolver of another instance has downed this one
 /// MemberDowned     record it
 /// EtcdNodeFailed   hand over shards and singletons, and shut down
 /// </code>
 /// </summary>
-internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] seeds, bool leavesWhenNodeFails)
+internal sealed class ClusterMembershipActor(DownedInstances downed, bool leavesWhenNodeFails)
     : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RegisterInterval = TimeSpan.FromHours(6);
 
-    /// <summary>After a crash of all instances, the first seed node waits for this long.</summary>
-    private static readonly TimeSpan UpTimeToLive = TimeSpan.FromSeconds(10);
-
     private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "etcd");
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly Etcd _etcd = Etcd.Get(Context.System);
     private bool _hasServed;
-    private Address[] _contacts = [];
 
     public ITimerScheduler Timers { get; set; } = null!;
-
-    /// <summary>Other deployments may share the store or a copy of it, but not the first seed node.</summary>
-    private string UpPrefix => $"{downed.UpPrefix}{seeds[0].HostPort()}/";
-
-    private bool HasJoined => _cluster.State.Members.Any(member => member.UniqueAddress == _cluster.SelfUniqueAddress);
 
     protected override void PreStart()
     {
@@ -46,13 +36,6 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
         if (_etcd.Node.Exception?.InnerException is NodeFailedException failure)
         {
             Self.Tell(new EtcdNodeFailed(failure.Message));
-        }
-
-        if (seeds.Length > 0)
-        {
-            var (system, self) = (Context.System, _cluster.SelfAddress);
-            var up = new SelfRegistration(_etcd, UpKeyOf(self), $"{self}", UpTimeToLive, TimeProvider.System);
-            _cluster.RegisterOnMemberUp(() => up.Start(system));
         }
 
         Self.Tell(new Follow());
@@ -68,24 +51,6 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
             case Serving when !_hasServed:
                 _hasServed = true;
                 Self.Tell(new Register());
-                if (seeds.FirstOrDefault() == _cluster.SelfAddress)
-                {
-                    Self.Tell(new FindCluster());
-                }
-                else if (seeds.Length > 0)
-                {
-                    _cluster.JoinSeedNodes(seeds);
-                }
-
-                break;
-            case FindCluster when !HasJoined:
-                _ = FindClusterAsync(Self);
-                break;
-            case Found found when !HasJoined:
-                Join(found.Instances);
-                break;
-            case FindLater:
-                Timers.StartSingleTimer(nameof(FindCluster), new FindCluster(), RetryPause);
                 break;
             case Register:
                 _ = RegisterAsync(Self);
@@ -108,46 +73,6 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
                 _log.Error("this instance leaves the Akka cluster and shuts down, because its node has failed");
                 _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
                 break;
-        }
-    }
-
-    private string UpKeyOf(Address instance) => $"{UpPrefix}{instance.HostPort()}";
-
-    // Akka's first seed node forms a cluster of its own unless another seed node responds within seconds.
-    private void Join(Address[] instances)
-    {
-        if (instances.Length == 0)
-        {
-            _cluster.JoinSeedNodes(seeds);
-            return;
-        }
-
-        if (!instances.SequenceEqual(_contacts))
-        {
-            _cluster.JoinSeedNodes(_contacts = instances);
-        }
-
-        Self.Tell(new FindLater());
-    }
-
-    private async Task FindClusterAsync(IActorRef self)
-    {
-        try
-        {
-            var up = await _etcd.RangeAsync(EtcdRange.Prefix(UpPrefix)).ConfigureAwait(false);
-            var addresses = up.Select(static entry => Address.Parse(entry.ToString()));
-            self.Tell(new Found([.. addresses.Where(address => address != _cluster.SelfAddress)]));
-        }
-        catch (EtcdException refusal) when (refusal.Error == EtcdError.PermissionDenied)
-        {
-            // Release 0.6.0 needed only single keys, and joined without this one.
-            _log.Warning("WithEtcdClustering cannot read {0}, so it may form a second cluster", UpPrefix);
-            self.Tell(new Found([]));
-        }
-        catch (Exception failure)
-        {
-            _log.Warning("WithEtcdClustering needs to read {0}, retrying: {1}", UpPrefix, failure.Message);
-            self.Tell(new FindLater());
         }
     }
 
@@ -188,12 +113,6 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, Address[] s
     private abstract record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Follow : Signal;
-
-    private sealed record FindCluster : Signal;
-
-    private sealed record FindLater : Signal;
-
-    private sealed record Found(Address[] Instances) : Signal;
 
     private sealed record Register : Signal;
 

@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Hosting.Downing;
+using ActorEtcd.Host.Member.Hosting.Formation;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster;
@@ -11,8 +12,8 @@ using Akka.Hosting;
 namespace ActorEtcd.Host.Member.Hosting;
 
 /// <summary>
-/// Starts the <see cref="ClusterMembershipActor"/> and the <see cref="DowningActor"/> with the actor system, and so
-/// before the application's start-up code, which may wait until the instance has joined.
+/// Starts the actors of <c>WithEtcdClustering</c> with the actor system, and so before the application's start-up code,
+/// which may wait until the instance has joined.
 /// </summary>
 internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
 {
@@ -50,7 +51,12 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
 
         var downed = etcd.Downed = new DownedInstances(system, TimeProvider.System);
         system.SystemActorOf(
-            Props.Create(() => new ClusterMembershipActor(downed, seeds, leaves)).WithDeploy(Deploy.Local));
+            Props.Create(() => new ClusterMembershipActor(downed, leaves)).WithDeploy(Deploy.Local));
+        if (FormationSettings.Of(system, downed, seeds) is { } formation)
+        {
+            system.SystemActorOf(Props.Create(() => new FormationActor(formation)).WithDeploy(Deploy.Local));
+        }
+
         var cluster = Cluster.Get(system);
         if (cluster.DowningProvider is QuorumDowningProvider provider)
         {

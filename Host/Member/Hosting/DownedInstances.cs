@@ -71,8 +71,8 @@ internal sealed class DownedInstances : IExtension, INoSerializationVerification
     /// <summary>Each write of this key asks all instances for a report.</summary>
     public Bytes CallKey => $"{Prefix}call";
 
-    /// <summary>Each instance with seed nodes keeps its address below this prefix while it is in the cluster.</summary>
-    public string UpPrefix => $"{Prefix}up/";
+    /// <summary>Below it are the entries that say which Akka cluster each instance is in.</summary>
+    public string InstancesPrefix => $"{Prefix}instances/";
 
     public Akka.Coordination.Lease ResolverLease => _resolverLease;
 

@@ -12,7 +12,7 @@ public sealed class EtcdClusteringOptions
 {
     // These settings apply while DowningActor leaves the decisions to Akka's resolver.
     // The lease already keeps two sides from surviving, and downing all instances would take the store down too.
-    // DownedInstances decides when the lease is released, and ClusterMembershipActor when the seed nodes are joined.
+    // DownedInstances decides when the lease is released, and FormationActor when the seed nodes are joined.
     private static readonly string Resolver = $$"""
         akka.cluster.downing-provider-class = "{{typeof(QuorumDowningProvider).FullName}}, ActorEtcd.Member"
         {{DowningReport.Resolver}} {

@@ -110,8 +110,6 @@ public sealed class ClusterMembershipSpec
     {
         await using var cluster = await StartAsync(includesRemoting: false, "stable-after = 10m", seedCount: 1);
         var first = cluster.Members[0];
-        await Poll.UntilAsync("the registrations", EtcdCluster.OperationTimeout, async () =>
-            (await first.Etcd.RangeAsync(EtcdRange.Prefix(first.Etcd.Downed!.UpPrefix))).Length == 3);
         EtcdMember[] victims = allCrash ? [.. cluster.Members] : [first];
 
         await Task.WhenAll(victims.Select(static victim => victim.KillAsync()));

@@ -1,0 +1,17 @@
+namespace ActorEtcd.Host.Member.Hosting.Formation;
+
+/// <summary>An instance's next request to the store.</summary>
+internal abstract record FormationStep
+{
+    /// <param name="Rival">A responding instance that this one waits to join, or cannot yield to.</param>
+    public sealed record Write(InstanceEntry Entry, InstanceEntry? Rival = null) : FormationStep;
+
+    /// <summary>Writes unless any entry has changed. The instance may then form a cluster.</summary>
+    public sealed record Claim(InstanceEntry Entry) : FormationStep;
+
+    /// <summary>Writes unless any entry has changed or the winner's is gone. The instance must then stop.</summary>
+    public sealed record Yield(InstanceEntry Entry, InstanceEntry Winner) : FormationStep;
+
+    /// <summary>Deletes another instance's entry, unless that has changed.</summary>
+    public sealed record Delete(InstanceEntry Entry) : FormationStep;
+}
