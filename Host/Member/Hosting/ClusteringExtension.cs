@@ -19,7 +19,7 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
 {
     private const string SeedNodes = "akka.cluster.seed-nodes";
 
-    public static void AddTo(AkkaConfigurationBuilder builder, bool leavesWhenNodeFails)
+    public static void AddTo(AkkaConfigurationBuilder builder, EtcdClusteringOptions options)
     {
         var setup = builder.Setups.OfType<MembershipSetup>().FirstOrDefault();
         if (setup is null)
@@ -28,7 +28,7 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
             builder.AddSetup(setup).WithExtension<ClusteringExtension>();
         }
 
-        setup.LeavesWhenNodeFails = leavesWhenNodeFails;
+        (setup.LeavesWhenNodeFails, setup.Discovery) = (options.LeaveWhenNodeFails, options.Discovery);
         if (builder.Configuration.Value.GetStringList(SeedNodes, []) is { Count: > 0 } seeds)
         {
             setup.Seeds = [.. seeds.Select(Address.Parse)];
@@ -52,7 +52,7 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         var downed = etcd.Downed = new DownedInstances(system, TimeProvider.System);
         system.SystemActorOf(
             Props.Create(() => new ClusterMembershipActor(downed, leaves)).WithDeploy(Deploy.Local));
-        if (FormationSettings.Of(system, downed, seeds) is { } formation)
+        if (FormationSettings.Of(system, downed, seeds, setup.Discovery) is { } formation)
         {
             system.SystemActorOf(Props.Create(() => new FormationActor(formation)).WithDeploy(Deploy.Local));
         }
@@ -94,5 +94,7 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         public Address[] Seeds { get; set; } = [];
 
         public bool LeavesWhenNodeFails { get; set; }
+
+        public EtcdDiscoveryOptions Discovery { get; set; } = new();
     }
 }

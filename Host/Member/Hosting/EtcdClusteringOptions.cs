@@ -38,7 +38,7 @@ public sealed class EtcdClusteringOptions
     internal void Apply(AkkaConfigurationBuilder builder)
     {
         builder.AddHocon(ConfigurationFactory.ParseString(Resolver), HoconAddMode.Prepend);
-        ClusteringExtension.AddTo(builder, LeaveWhenNodeFails);
+        ClusteringExtension.AddTo(builder, this);
         Lease.Apply(builder);
         Discovery.Apply(builder);
     }

@@ -17,12 +17,13 @@ internal sealed record FormationSettings(string Prefix, InstanceEntry Entry, Add
     private static readonly TimeSpan FailureDetection = TimeSpan.FromSeconds(5);
 
     /// <returns>Null if no setting says which instances belong together.</returns>
-    public static FormationSettings? Of(ActorSystem system, DownedInstances keys, Address[] seedNodes)
+    public static FormationSettings? Of(
+        ActorSystem system, DownedInstances keys, Address[] seedNodes, EtcdDiscoveryOptions discovery)
     {
         var cluster = Cluster.Get(system);
         var self = cluster.SelfAddress;
         string[] listed = [.. seedNodes.Concat(cluster.Settings.SeedNodes).Select(static seed => seed.HostPort())];
-        var seeds = listed.Length > 0 ? listed : BootstrapServiceOf(system);
+        var seeds = listed.Length > 0 ? listed : BootstrapServiceOf(system, discovery);
 
         // A loopback address names another instance on each machine.
         var scope = IsLoopback(self.Host) ? $"{Environment.MachineName}/" : "";
@@ -49,19 +50,21 @@ internal sealed record FormationSettings(string Prefix, InstanceEntry Entry, Add
             : takeover;
     }
 
-    // With another method of discovery, the same name can mean different services.
-    private static string[] BootstrapServiceOf(ActorSystem system)
+    // With another method of discovery, the same name can mean different services. Akka.Management always brings
+    // Bootstrap's settings, so it takes the registration too to show that this instance is meant to be found.
+    private static string[] BootstrapServiceOf(ActorSystem system, EtcdDiscoveryOptions discovery)
     {
         var config = system.Settings.Config;
         var method = config.GetString($"{Lookup}.discovery-method") is { } own and not "akka.discovery"
             ? own
             : config.GetString("akka.discovery.method");
-        if (!config.HasPath(Lookup) || method != "etcd")
+        if (!discovery.RegisterSelf || !config.HasPath(Lookup) || method != discovery.ConfigPath)
         {
             return [];
         }
 
-        var (service, portName) = new EtcdDiscoveryOptions().NamesIn(config, system.Name);
-        return [$"{system.Name}@{config.GetString("akka.discovery.etcd.prefix")}{service}/{portName}"];
+        var (service, portName) = discovery.NamesIn(config, system.Name);
+        var prefix = config.GetString($"akka.discovery.{discovery.ConfigPath}.prefix");
+        return [$"{system.Name}@{prefix}{service}/{portName}"];
     }
 }

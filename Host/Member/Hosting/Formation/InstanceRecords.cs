@@ -28,8 +28,11 @@ internal sealed class InstanceRecords(Etcd etcd, string prefix)
             }
             else
             {
-                _entries[key] = InstanceEntry.Parse(key, stored.ToString())
-                    with { CreateRevision = stored.CreateRevision, ModRevision = stored.ModRevision };
+                _entries[key] = InstanceEntry.Parse(key, stored.ToString()) with
+                {
+                    CreateRevision = stored.CreateRevision,
+                    ModRevision = stored.ModRevision,
+                };
             }
         }
     }

@@ -26,26 +26,25 @@ public sealed class BootstrapFormationSpec
         """;
 
     [Theory]
-    [InlineData("etcd", true)]
-    [InlineData("config", false)]
-    [InlineData(null, false)]
-    public async Task Instances_belong_together_only_if_bootstrap_looks_them_up_in_the_store(string? method, bool does)
+    [InlineData("etcd", true, true)]
+    [InlineData("config", true, false)]
+    [InlineData("etcd", false, false)]
+    public async Task Instances_belong_together_only_if_they_register_where_bootstrap_looks(
+        string method, bool registers, bool expected)
     {
-        await using var cluster = await EtcdCluster.StartAsync(members: 1, configure: akka =>
-        {
-            akka.WithRemoting("127.0.0.1", 0)
-                .WithClustering()
-                .WithAkkaManagement(hostName: "127.0.0.1", port: FreePorts.Next())
-                .WithEtcdClustering();
-            if (method is not null)
-            {
-                akka.WithClusterBootstrap(requiredContactPoints: 1, autoStart: false)
-                    .AddHocon($"akka.discovery.method = {method}", HoconAddMode.Prepend);
-            }
-        });
+        var options = new EtcdClusteringOptions { Discovery = { RegisterSelf = registers } };
+        await using var cluster = await EtcdCluster.StartAsync(members: 1, configure: akka => akka
+            .WithRemoting("127.0.0.1", 0)
+            .WithClustering()
+            .WithAkkaManagement(hostName: "127.0.0.1", port: FreePorts.Next())
+            .WithClusterBootstrap(requiredContactPoints: 1, autoStart: false)
+            .WithEtcdClustering(options)
+            .AddHocon($"akka.discovery.method = {method}", HoconAddMode.Prepend));
         var instance = cluster.Members[0];
 
-        Assert.Equal(does, FormationSettings.Of(instance.System, instance.Etcd.Downed!, seedNodes: []) is not null);
+        var settings = FormationSettings.Of(instance.System, instance.Etcd.Downed!, seedNodes: [], options.Discovery);
+
+        Assert.Equal(expected, settings is not null);
     }
 
     /// <summary>The client's cluster is the older one, but the store needs the member.</summary>
