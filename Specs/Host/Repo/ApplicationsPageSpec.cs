@@ -12,17 +12,17 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Host.Repo;
 
-/// <summary>Runs the page's code. <see cref="EmbeddingPageSpec"/> checks that it is repeated here verbatim.</summary>
+/// <summary>Runs the pages' code. <see cref="EmbeddingPageSpec"/> checks that it is repeated here verbatim.</summary>
 public sealed class ApplicationsPageSpec
 {
     [Theory]
-    [InlineData("Service discovery")]
-    [InlineData("Shared configuration")]
-    [InlineData("A job on the leader")]
-    [InlineData("Distributed locks")]
-    public void Job_takes_at_most_five_lines(string heading)
+    [InlineData("discovery.md", "Register and call a service")]
+    [InlineData("applications.md", "Shared configuration")]
+    [InlineData("applications.md", "A job on the leader")]
+    [InlineData("applications.md", "Distributed locks")]
+    public void Job_takes_at_most_five_lines(string page, string heading)
     {
-        var section = Repository.Read("docs/embedding/applications.md").Split($"\n## {heading}\n")[1].Split("\n## ")[0];
+        var section = Repository.Read($"docs/embedding/{page}").Split($"\n## {heading}\n")[1].Split("\n## ")[0];
         var blocks = section.Split("```csharp\n").Skip(1).Select(static block => block.Split("```")[0]);
         Assert.InRange(string.Concat(blocks).AsSpan().Count('\n'), 1, 5);
     }

@@ -15,13 +15,19 @@ public sealed partial class EmbeddingPageSpec
 {
     [Theory]
     [InlineData("README.md", "Specs/Processes/Repo/ReadmeSpec.cs")]
-    [InlineData("docs/embedding/applications.md", "Specs/Host/Repo/ApplicationsPageSpec.cs")]
-    [InlineData("docs/embedding/aspire.md", "Host/Samples/CartAppHost/AppHost.cs")]
-    [InlineData("docs/embedding/embedding.md", "Specs/Processes/Repo/EmbeddingPageSpec.cs")]
     [InlineData(
-        "docs/embedding/hosting.md",
+        "docs/embedding/api.md",
+        "Specs/Processes/Repo/EmbeddingPageSpec.cs",
+        "Specs/Processes/Repo/HostingPageSpec.cs")]
+    [InlineData(
+        "docs/embedding/applications.md",
+        "Specs/Host/Repo/ApplicationsPageSpec.cs",
         "Specs/Processes/Repo/HostingPageSpec.cs",
         "Specs/Host/Member/Hosting/HostingConventionsSpec.cs")]
+    [InlineData("docs/embedding/aspire.md", "Host/Samples/CartAppHost/AppHost.cs")]
+    [InlineData("docs/embedding/discovery.md", "Specs/Host/Repo/ApplicationsPageSpec.cs")]
+    [InlineData("docs/embedding/embedding.md", "Specs/Processes/Repo/EmbeddingPageSpec.cs")]
+    [InlineData("docs/embedding/hosting.md", "Specs/Processes/Repo/HostingPageSpec.cs")]
     [InlineData("docs/embedding/journal-migration.md", "Specs/Processes/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]
     [InlineData("docs/embedding/persistence.md", "Specs/Host/Member/AkkaPersistence/PluginApplicationSpec.cs")]
     [InlineData("docs/embedding/remote.md", "Specs/Processes/Host/Member/Api/TwentyInstancesSpec.cs")]
@@ -138,7 +144,10 @@ public sealed partial class EmbeddingPageSpec
 
     [Fact]
     public void No_other_page_has_code_that_is_not_run() => Assert.Equal(
-        ["applications.md", "aspire.md", "clients.md", "embedding.md", "hosting.md", "journal-migration.md", "persistence.md", "remote.md", "testkit.md"],
+        [
+            "api.md", "applications.md", "aspire.md", "clients.md", "discovery.md", "embedding.md", "hosting.md",
+            "journal-migration.md", "persistence.md", "remote.md", "testkit.md",
+        ],
         Repository.Files("docs", ".md").Where(static page => Block().IsMatch(Repository.Read(page))).Select(Path.GetFileName).Order());
 
     private static async Task TwiceAsync(Func<Task> example)

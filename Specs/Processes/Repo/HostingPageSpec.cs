@@ -31,7 +31,7 @@ using AkkaCluster = Akka.Cluster.Cluster;
 
 namespace ActorEtcd.Specs.Processes.Repo;
 
-/// <summary>The code on the page about hosting is repeated here verbatim.</summary>
+/// <summary>Code of the pages about hosting, set-up and the API is repeated here verbatim.</summary>
 public sealed class HostingPageSpec : IDisposable
 {
     private readonly TempDir _data = new();

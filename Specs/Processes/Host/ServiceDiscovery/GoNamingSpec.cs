@@ -17,7 +17,7 @@ public sealed class GoNamingSpec
 {
     [Fact]
     public void Go_code_of_the_page_is_code_that_runs() => Assert.Contains(
-        Repository.Read("docs/embedding/applications.md").Split("```go")[1].Split("```")[0].Replace("\n", "\n\t"),
+        Repository.Read("docs/embedding/discovery.md").Split("```go")[1].Split("```")[0].Replace("\n", "\n\t"),
         Repository.Read("Specs/Processes/Host/ServiceDiscovery/naming.go"),
         StringComparison.Ordinal);
 
