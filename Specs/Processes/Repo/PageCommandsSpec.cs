@@ -22,7 +22,6 @@ public sealed partial class PageCommandsSpec
     [Theory]
     [InlineData("README.md", "greeting\nhello\n", "10.0.0.7:8080\n", "I hold the lock\n", "\"health\":\"true\"")]
     [InlineData("docs/operating/install.md", "etcd Version: ")]
-    [InlineData("docs/operating/cluster.md", "OK\n", "Safe to stop")]
     [InlineData(
         "docs/tutorial.md",
         "OK\n/app/colour\nblue\n",
@@ -38,7 +37,9 @@ public sealed partial class PageCommandsSpec
         "/app/colour\npurple\n/app/size\n43\n2\n",
         "Put back 2 of 2 keys.\n")]
     [InlineData(
-        "docs/operating/checklist.md",
+        "docs/operating/rehearsal.md",
+        "OK\n",
+        "Safe to stop",
         "Authentication Enabled\n",
         "etcdserver: permission denied\n",
         "equals the cluster",

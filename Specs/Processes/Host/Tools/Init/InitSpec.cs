@@ -6,7 +6,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Processes.Host.Tools.Init;
 
-/// <summary>The files of <c>init</c>. The checklist's rehearsal runs a member on them.</summary>
+/// <summary>The files of <c>init</c>. The manual's rehearsal runs a member on them.</summary>
 public sealed partial class InitSpec : IDisposable
 {
     private const string Three = "--member m1=10.0.0.1 --member root=DB.example.com --member m3=[fd00::3]:4000"
