@@ -3,6 +3,7 @@
 import argparse
 import json
 import pathlib
+import posixpath
 import re
 import shutil
 import subprocess
@@ -45,6 +46,17 @@ def with_site_links(page, source_url):
     return CODE_OR_LINK.sub(replace, page.read_text("utf-8"))
 
 
+def entry(line, folder=""):
+    """A list item of an index. If it links to another index, that one's items go below it."""
+    link = CODE_OR_LINK.search(line)
+    path = posixpath.join(folder, link["path"])
+    item = {"name": link["text"], "href": site_path(path)}
+    if path.endswith("README.md"):
+        lines = (ROOT / "docs" / path).read_text("utf-8").splitlines()
+        item["items"] = [entry(inner, posixpath.dirname(path)) for inner in lines if inner.startswith("- ")]
+    return item
+
+
 def navigation():
     """The headings and lists of the manual's index, as a table of contents."""
     sections = []
@@ -52,8 +64,7 @@ def navigation():
         if line.startswith("## "):
             sections.append({"name": line[3:], "items": []})
         elif line.startswith("- "):
-            link = CODE_OR_LINK.search(line)
-            sections[-1]["items"].append({"name": link["text"], "href": link["path"]})
+            sections[-1]["items"].append(entry(line))
     return sections
 
 

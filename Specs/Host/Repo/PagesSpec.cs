@@ -32,11 +32,12 @@ public sealed partial class PagesSpec
     public void Index_leads_to_every_page()
     {
         const string Index = "docs/README.md";
-        string links = Repository.Read(Index);
+        const string Design = "docs/internals/README.md";
         Assert.Contains($"]({Index})", Repository.Read("README.md"), StringComparison.Ordinal);
+        Assert.True(Lists(Index, Design));
         Assert.All(
             Repository.Files("docs", ".md").Except([Index]),
-            page => Assert.Contains($"]({page["docs/".Length..]})", links, StringComparison.Ordinal));
+            static page => Assert.True(Lists(Index, page) || Lists(Design, page), page));
     }
 
     [Fact]
@@ -76,6 +77,13 @@ public sealed partial class PagesSpec
         ];
         Assert.NotEmpty(parts);
         Assert.DoesNotContain(parts, part => !sources.Contains(part.Replace("etcdserver: ", string.Empty), StringComparison.Ordinal));
+    }
+
+    private static bool Lists(string index, string page)
+    {
+        string folder = index[..^"README.md".Length];
+        return page.StartsWith(folder, StringComparison.Ordinal)
+            && Repository.Read(index).Contains($"]({page[folder.Length..]})", StringComparison.Ordinal);
     }
 
     private static bool Exists(string page, string target)
