@@ -39,7 +39,6 @@ internal static class EtcdConfig
             UncommittedBytesMax = Bytes(raft, "uncommitted-bytes-max"),
             UnappliedEntriesMax = Count(raft, "unapplied-entries-max"),
             PendingReadsMax = Count(raft, "pending-reads-max"),
-            CatchUpEntries = Count(raft, "catch-up-entries"),
             CatchUpBytesMax = Bytes(raft, "catch-up-bytes-max"),
             CheckQuorum = HoconSwitch.Read(raft, $"{Root}.raft.", "check-quorum", unset: true),
         };

@@ -30,7 +30,7 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
             AddDefaults(system, isEmbedded: false);
             etcd.Connect(remote);
         }
-        else if (config.GetString("data-directory").Length > 0)
+        else if (EmbeddedSettings.Text(config, "data-directory").Length > 0)
         {
             AddDefaults(system, isEmbedded: true);
             var backend = etcd.Embed();

@@ -31,7 +31,7 @@ internal static class EmbeddedSettings
         // The peer transport gets here before the extension, and would create the data directory.
         _ = RemoteSettings.Read(etcd);
         var (heartbeat, election) = (Interval(etcd, "heartbeat-interval"), Interval(etcd, "election-timeout"));
-        if (election < 5 * heartbeat)
+        if (election.Ticks / 5 < heartbeat.Ticks)
         {
             throw new ConfigurationException("akka.etcd: election-timeout must be at least five times heartbeat-interval");
         }
@@ -40,7 +40,7 @@ internal static class EmbeddedSettings
         {
             Startup = StartupOf(etcd),
             IsEmbedded = true,
-            PeerListeners = [.. Parts(etcd.GetString("listen-peer-urls")).Select(MemberTransport.ListenerAt)],
+            PeerListeners = [.. Parts(Text(etcd, "listen-peer-urls")).Select(MemberTransport.ListenerAt)],
             AdvertiseClientUrls = [.. ClientUrlsOf(etcd)],
             HeartbeatInterval = heartbeat,
             ElectionTimeout = election,
@@ -90,7 +90,7 @@ internal static class EmbeddedSettings
     public static bool HasTransport(Akka.Configuration.Config config)
     {
         var etcd = SectionOf(config);
-        return Parts(etcd.GetString("initial-cluster")).DistinctBy(static member => member.Split('=')[0]).Count() > 1
+        return Parts(Text(etcd, "initial-cluster")).DistinctBy(static member => member.Split('=')[0]).Count() > 1
             || TextOrNull(etcd, "listen-peer-urls") is not null
             || IsJoining(etcd)
             || Switch(etcd, "listen-for-peers")
@@ -102,11 +102,11 @@ internal static class EmbeddedSettings
 
     private static StartupSettings StartupOf(Akka.Configuration.Config etcd)
     {
-        var name = etcd.GetString("name");
-        var cluster = ClusterOf(etcd.GetString("initial-cluster"), name);
+        var name = Text(etcd, "name");
+        var cluster = ClusterOf(Text(etcd, "initial-cluster"), name);
         return new StartupSettings
         {
-            DataDirectory = DurableFiles.FullPath(Value("data-directory", key => etcd.GetString(key), static path => path.Length > 0, "a path")),
+            DataDirectory = DurableFiles.FullPath(Value("data-directory", key => Text(etcd, key), static path => path.Length > 0, "a path")),
             WalDirectory = TextOrNull(etcd, "wal-directory") is { } wal ? DurableFiles.FullPath(wal) : null,
             Name = name,
             PeerUrls = cluster[name],
@@ -127,16 +127,16 @@ internal static class EmbeddedSettings
         "new or existing") == "existing";
 
     private static string[] ClientUrlsOf(Akka.Configuration.Config etcd)
-        => Parts(TextOrNull(etcd, "advertise-client-urls") ?? etcd.GetString("client-urls"));
+        => Parts(TextOrNull(etcd, "advertise-client-urls") ?? Text(etcd, "client-urls"));
 
     private static ArbiterSettings? ArbiterOf(Akka.Configuration.Config etcd)
     {
         const string Scope = "akka.etcd.";
         try
         {
-            string Text(string key) => HoconText.Of(etcd.GetValue(key), Scope + key);
-            return ArbiterSettings.Read(Scope, Text, Switch(etcd, "pre-vote"), ClientUrlsOf(etcd))
-                ?? (Array.Find(ArbiterSettings.CredentialNames, key => Text(key).Length > 0) is { } unused
+            string TextOf(string key) => HoconText.Of(etcd.GetValue(key), Scope + key);
+            return ArbiterSettings.Read(Scope, TextOf, Switch(etcd, "pre-vote"), ClientUrlsOf(etcd))
+                ?? (Array.Find(ArbiterSettings.CredentialNames, key => TextOf(key).Length > 0) is { } unused
                     ? throw new ConfigurationException($"{Scope}{unused} needs {Scope}{ArbiterSettings.Name}")
                     : null);
         }
@@ -155,11 +155,16 @@ internal static class EmbeddedSettings
             _ => throw new ConfigurationException("akka.etcd.auto-compaction: set either retention-period or retention-revisions"),
         };
 
+    /// <summary>Reads a key that has a default. Akka reads a list or an object as null.</summary>
+    public static string Text(Akka.Configuration.Config etcd, string key) => etcd.GetString(key)
+        ?? throw new ConfigurationException($"akka.etcd.{key} is invalid, expected one string and not a list");
+
     private static string? TextOrNull(Akka.Configuration.Config etcd, string key) => etcd.GetString(key) is { Length: > 0 } text ? text : null;
 
     public static bool Switch(Akka.Configuration.Config etcd, string key) => HoconSwitch.Read(etcd, "akka.etcd.", key);
 
-    private static int Count(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetInt(key), static count => count >= 0, "a number of 0 or more");
+    private static int Count(Akka.Configuration.Config etcd, string key)
+        => Value(key, key => etcd.GetInt(key), static count => count >= 0, $"a number from 0 to {int.MaxValue}");
 
     private static long Number(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetLong(key), static count => count >= 0, "a number of 0 or more");
 
@@ -192,6 +197,13 @@ internal static class EmbeddedSettings
                 static member => member.Key,
                 static member => member.Select(static one => one.Url).Order(StringComparer.Ordinal).ToImmutableArray(),
                 StringComparer.Ordinal);
+
+        // A member's id comes from its URLs.
+        if (members.Values.DistinctBy(static urls => string.Join(',', urls)).Count() < members.Count)
+        {
+            throw new ConfigurationException("akka.etcd.initial-cluster: give each member a URL of its own");
+        }
+
         return members.IsEmpty ? members.Add(self, [MemberTransport.AloneUrl])
             : members.ContainsKey(self) ? members
             : throw new ConfigurationException($"akka.etcd.initial-cluster does not have this member's name, \"{self}\"");

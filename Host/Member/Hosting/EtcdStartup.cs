@@ -60,7 +60,8 @@ internal static class EtcdStartup
     private static void CheckNode(ActorSystem system)
     {
         var etcd = EmbeddedSettings.SectionOf(system.Settings.Config);
-        if (etcd.GetString("data-directory").Length == 0 || EmbeddedSettings.CustomClass(etcd, "embedded-class", typeof(EmbeddedNode).FullName!) is not null)
+        if (EmbeddedSettings.Text(etcd, "data-directory").Length == 0
+            || EmbeddedSettings.CustomClass(etcd, "embedded-class", typeof(EmbeddedNode).FullName!) is not null)
         {
             return;
         }

@@ -18,6 +18,7 @@ namespace ActorEtcd.Host.Member.Runtime;
 internal sealed record MemberSettings
 {
     public const long SnapshotCountDefault = 10_000;
+    public const int CatchUpEntriesDefault = 5_000;
 
     /// <summary>Identity, directories and the initial cluster.</summary>
     public required StartupSettings Startup { get; init; }
@@ -51,7 +52,8 @@ internal sealed record MemberSettings
 
     public required int SnapshotsMax { get; init; }
 
-    public required int CatchUpEntries { get; init; }
+    /// <summary>As in etcd, 0 means the default.</summary>
+    public required int CatchUpEntries { get; init => field = value > 0 ? value : CatchUpEntriesDefault; }
 
     public required long QuotaBytes { get; init; }
 

@@ -15,12 +15,13 @@ internal sealed record AutoCompaction(TimeSpan? Period, long? Revisions)
         switch (mode)
         {
             case "periodic":
-                if (long.TryParse(retention, NumberStyles.None, CultureInfo.InvariantCulture, out var hours))
+                if (long.TryParse(retention, NumberStyles.None, CultureInfo.InvariantCulture, out var hours)
+                    && hours <= TimeSpan.MaxValue.TotalHours)
                 {
                     return hours == 0 ? Off : new AutoCompaction(TimeSpan.FromHours(hours), null);
                 }
 
-                return GoDuration.TryParse(retention, out var period)
+                return GoDuration.TryParse(retention, out var period) && period >= TimeSpan.Zero
                     ? period == TimeSpan.Zero ? Off : new AutoCompaction(period, null)
                     : throw new ConfigException($"error parsing CompactionRetention: time: invalid duration \"{retention}\"");
             case "revision":

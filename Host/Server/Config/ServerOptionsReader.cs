@@ -172,7 +172,7 @@ public static class ServerOptionsReader
             }
         }
 
-        if (election < 5 * heartbeat)
+        if (election / 5 < heartbeat)
         {
             throw new ConfigException(
                 $"--election-timeout[{election}ms] should be at least as 5 times as --heartbeat-interval[{heartbeat}ms]");
@@ -259,6 +259,7 @@ public static class ServerOptionsReader
 
     private static string CompatVersionOf(string version)
         => version.Split('.') is { Length: 3 } parts && parts.All(static part => part.Length > 0 && part.All(char.IsAsciiDigit))
+            && Version.TryParse(version, out _)
             ? version
             : throw new ConfigException($"invalid value \"{version}\" for flag --compat-version: expected a version such as 3.5.13");
 }

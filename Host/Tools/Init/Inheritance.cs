@@ -11,6 +11,7 @@ internal static class Inheritance
         "ETCD_NAME=", "ETCD_LISTEN_CLIENT_URLS=", "ETCD_ADVERTISE_CLIENT_URLS=", "ETCD_LISTEN_PEER_URLS=",
         "ETCD_INITIAL_ADVERTISE_PEER_URLS=", "ETCD_INITIAL_CLUSTER=", "ETCD_INITIAL_CLUSTER_STATE=",
         "ETCD_FORCE_NEW_CLUSTER=", "ETCD_LEADER_PRIORITY=", "ETCD_DISTRIBUTED_TRACING_INSTANCE_ID=",
+        "ETCD_EXPERIMENTAL_DISTRIBUTED_TRACING_INSTANCE_ID=",
     ];
 
     // Two clusters must not write to one backup, and a standby can have neither an arbiter nor users of its own.

@@ -33,14 +33,14 @@ public sealed class EtcdConfigSpec
     [Fact]
     public void Configured_limit_replaces_the_default()
     {
-        var config = ConfigurationFactory.ParseString("akka.etcd.raft.catch-up-entries = 7").WithFallback(EtcdConfig.Default());
+        var config = ConfigurationFactory.ParseString("akka.etcd.raft.pending-reads-max = 7").WithFallback(EtcdConfig.Default());
 
-        Assert.Equal(7, EtcdConfig.Apply(config, Raft).CatchUpEntries);
+        Assert.Equal(7, EtcdConfig.Apply(config, Raft).PendingReadsMax);
     }
 
     [Theory]
     [InlineData("append-bytes-max = 0")]
-    [InlineData("catch-up-entries = -1")]
+    [InlineData("pending-reads-max = -1")]
     public void Limit_out_of_range_is_refused_by_name(string line)
     {
         var config = ConfigurationFactory.ParseString($"akka.etcd.raft.{line}").WithFallback(EtcdConfig.Default());

@@ -40,6 +40,9 @@ internal static class SimNodeSettings
                 InFlightAppendsMax = 4,
                 ApplyBytesMax = 1500,
                 ApplyBatchBytesMax = 500,
+
+                // A run may keep no entries at all, whereas a member's setting takes 0 for its default.
+                CatchUpEntries = run.CatchUpEntries,
                 ReplicatedBytesMax = 100L * run.CatchUpEntries,
                 CatchUpBytesMax = run.CatchUp?.BytesPerCheckpoint ?? real.Raft.CatchUpBytesMax,
                 InstallCatchUpBytesMax = run.CatchUp?.LogBytesMax ?? real.Raft.InstallCatchUpBytesMax,

@@ -14,7 +14,7 @@ public sealed class InheritanceSpec
     [
         "name", "listen-client-urls", "advertise-client-urls", "listen-peer-urls", "initial-advertise-peer-urls",
         "initial-cluster", "initial-cluster-state", "force-new-cluster", "leader-priority",
-        "distributed-tracing-instance-id",
+        "distributed-tracing-instance-id", "experimental-distributed-tracing-instance-id",
     ];
 
     private static readonly string[] Backup = ["backup-url", "backup-key-file", "backup-retention"];
