@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Member.Runtime;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
@@ -33,6 +34,12 @@ public sealed record FlagDefinition(string Name, FlagKind Kind, string Default, 
     public bool MayBeBare => Kind is FlagKind.Switch or FlagKind.Ignored;
 
     public string EnvironmentVariable => "ETCD_" + Name.ToUpperInvariant().Replace('-', '_');
+
+    /// <summary>Who inherits a flag of the server.</summary>
+    internal Heirs Heirs { get; init; }
+
+    /// <summary>The keys below <c>akka.etcd</c> that set the same, if they are not named like the flag.</summary>
+    internal IReadOnlyList<string> Keys { get; init; } = [];
 
     bool IFlag.IsSwitch => MayBeBare;
 

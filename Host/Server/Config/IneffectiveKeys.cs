@@ -14,17 +14,6 @@ internal static class IneffectiveKeys
     private const int DepthMax = 7;
     private const string Unknown = "it is unknown; compare it with the files in hocon/.";
 
-    private static readonly Dictionary<string, string> RenamedFlags = new()
-    {
-        ["quota-bytes"] = "quota-backend-bytes",
-        ["data-directory"] = "data-dir",
-        ["wal-directory"] = "wal-dir",
-        ["client-urls"] = "listen-client-urls",
-        ["raft-catch-up-entries"] = "snapshot-catchup-entries",
-        ["auto-compaction-retention-period"] = "auto-compaction-retention",
-        ["auto-compaction-retention-revisions"] = "auto-compaction-retention",
-    };
-
     public static IEnumerable<string> WarningsFor(string hocon)
     {
         Akka.Configuration.Config[] defaults =
@@ -67,8 +56,9 @@ internal static class IneffectiveKeys
     private static string? FlagFor(string[] key)
     {
         var name = string.Join('-', key);
-        name = RenamedFlags.GetValueOrDefault(name, name);
-        return ServerFlags.All.Any(flag => flag.Name == name) ? $"use the flag --{name}." : null;
+        return ServerFlags.All.FirstOrDefault(IsMeant) is { } meant ? $"use the flag --{meant.Name}." : null;
+
+        bool IsMeant(FlagDefinition flag) => flag.Name == name || flag.Keys.Any(own => own.Replace('.', '-') == name);
     }
 
     // The operator's own sections may hold substituted values, or a dispatcher that another key names.

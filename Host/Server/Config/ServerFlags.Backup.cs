@@ -1,3 +1,5 @@
+using ActorEtcd.Host.Member.Runtime;
+
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
@@ -7,11 +9,11 @@ public static partial class ServerFlags
     private static IEnumerable<FlagDefinition> Backup()
     {
         const string section = "Continuous backup";
-        return
+        return In(section,
         [
-            new("backup-url", FlagKind.Text, "", section, "Back up continuously to file:///directory or s3://bucket/prefix[?endpoint=URL&region=NAME&path-style=BOOL]. Set it on every member."),
-            new("backup-key-file", FlagKind.Text, "", section, "Encrypt the backup with the key in this file, of at least 32 random bytes."),
-            new("backup-retention", FlagKind.Text, "168h", section, "How far back the backup can restore, such as 36h or 30d; 0 keeps everything."),
-        ];
+            new("backup-url", FlagKind.Text, "", Heirs.SameCluster, "Back up continuously to file:///directory or s3://bucket/prefix[?endpoint=URL&region=NAME&path-style=BOOL]. Set it on every member."),
+            new("backup-key-file", FlagKind.Text, "", Heirs.SameCluster, "Encrypt the backup with the key in this file, of at least 32 random bytes."),
+            new("backup-retention", FlagKind.Text, "168h", Heirs.SameCluster, "How far back the backup can restore, such as 36h or 30d; 0 keeps everything."),
+        ]);
     }
 }

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Host.Server.Observability.Logging;
 
@@ -12,89 +13,74 @@ public static partial class ServerFlags
     private static IEnumerable<FlagDefinition> Logging()
     {
         const string section = "Logging";
-        return
+        return In(section,
         [
-            new("logger", FlagKind.Text, "zap", section, "Logger: 'zap', or 'capnslog' as in etcd 3.4, with the same output.")
+            new("logger", FlagKind.Text, "zap", Heirs.All, "Logger: 'zap', or 'capnslog' as in etcd 3.4, with the same output.")
             {
                 Choices = ["zap", "capnslog"],
             },
-            new("log-outputs", FlagKind.List, "default", section, "Log outputs: default, stderr, stdout, systemd/journal or file paths."),
-            new("log-output", FlagKind.List, "", section, "Deprecated: use --log-outputs.") { SpellingOf = "log-outputs" },
-            new("log-level", FlagKind.Text, "info", section, "debug, info, warn, error, dpanic, panic or fatal."),
-            new("log-format", FlagKind.Text, "json", section, "json or console.")
+            new("log-outputs", FlagKind.List, "default", Heirs.All, "Log outputs: default, stderr, stdout, systemd/journal or file paths."),
+            new("log-output", FlagKind.List, "", Heirs.All, "Deprecated: use --log-outputs.") { SpellingOf = "log-outputs" },
+            new("log-level", FlagKind.Text, "info", Heirs.All, "debug, info, warn, error, dpanic, panic or fatal."),
+            new("log-format", FlagKind.Text, "json", Heirs.All, "json or console.")
             {
                 Choices = ["json", "console"],
             },
-            new("enable-log-rotation", FlagKind.Switch, "false", section, "Rotate log files."),
-            new("log-rotation-config-json", FlagKind.Text, LogRotation.DefaultJson, section, "Log rotation: maximum size in MB, age in days and number of old files, local time, compression."),
-            new("debug", FlagKind.Switch, "false", section, "The same as --log-level=debug."),
-            new("log-package-levels", FlagKind.Text, "", section, "Log levels by etcd package.") { Notice = "ActorEtcd does not have etcd's packages." },
-            new("warning-apply-duration", FlagKind.Duration, "100ms", section, "Log a warning when it takes longer to apply a batch of requests."),
-            new("warning-unary-request-duration", FlagKind.Duration, "300ms", section, "Log a warning when a unary request takes longer."),
-        ];
+            new("enable-log-rotation", FlagKind.Switch, "false", Heirs.All, "Rotate log files."),
+            new("log-rotation-config-json", FlagKind.Text, LogRotation.DefaultJson, Heirs.All, "Log rotation: maximum size in MB, age in days and number of old files, local time, compression."),
+            new("debug", FlagKind.Switch, "false", Heirs.All, "The same as --log-level=debug."),
+            new("log-package-levels", FlagKind.Text, "", Heirs.All, "Log levels by etcd package.") { Notice = "ActorEtcd does not have etcd's packages." },
+            new("warning-apply-duration", FlagKind.Duration, "100ms", Heirs.All, "Log a warning when it takes longer to apply a batch of requests."),
+            new("warning-unary-request-duration", FlagKind.Duration, "300ms", Heirs.All, "Log a warning when a unary request takes longer."),
+        ]);
     }
 
     private static IEnumerable<FlagDefinition> Profiling()
     {
         const string section = "Profiling, metrics and tracing";
-        return
+        return In(section,
         [
-            new("enable-pprof", FlagKind.Switch, "false", section, "Serve runtime statistics at /debug/pprof/."),
-            new("metrics", FlagKind.Text, "basic", section, "'basic', or 'extensive' with latency histograms by method.")
+            new("enable-pprof", FlagKind.Switch, "false", Heirs.All, "Serve runtime statistics at /debug/pprof/."),
+            new("metrics", FlagKind.Text, "basic", Heirs.All, "'basic', or 'extensive' with latency histograms by method.")
             {
                 Choices = ["basic", "extensive"],
             },
-            new("listen-metrics-urls", FlagKind.UrlsOrNone, "", section, "URLs to listen on for metrics and health checks only."),
-            new("enable-distributed-tracing", FlagKind.Switch, "false", section, "Export traces over OTLP."),
-            new("distributed-tracing-address", FlagKind.Text, "localhost:4317", section, "Address of the OTLP collector."),
-            new("distributed-tracing-service-name", FlagKind.Text, "etcd", section, "Service name in traces."),
-            new("distributed-tracing-instance-id", FlagKind.Text, "", section, "Instance id in traces, unique to this member."),
-            new("distributed-tracing-sampling-rate", FlagKind.Signed, "0", section, "Number of traces to sample per million."),
-        ];
+            new("listen-metrics-urls", FlagKind.UrlsOrNone, "", Heirs.All, "URLs to listen on for metrics and health checks only."),
+            new("enable-distributed-tracing", FlagKind.Switch, "false", Heirs.All, "Export traces over OTLP."),
+            new("distributed-tracing-address", FlagKind.Text, "localhost:4317", Heirs.All, "Address of the OTLP collector."),
+            new("distributed-tracing-service-name", FlagKind.Text, "etcd", Heirs.All, "Service name in traces."),
+            new("distributed-tracing-instance-id", FlagKind.Text, "", Heirs.SameMember, "Instance id in traces, unique to this member."),
+            new("distributed-tracing-sampling-rate", FlagKind.Signed, "0", Heirs.All, "Number of traces to sample per million."),
+        ]);
     }
 
     private static IEnumerable<FlagDefinition> Features()
     {
         const string section = "Features";
-        FlagDefinition[] features =
+        return In(section,
         [
-            new("enable-grpc-gateway", FlagKind.Switch, "true", section, "Serve the JSON gateway at /v3/. The built-in dashboard needs it."),
-            new("enable-dashboard", FlagKind.Switch, "true", section, "Serve the dashboard at /dashboard/."),
-            new("feature-gates", FlagKind.Text, "", section, $"Feature gates, as name=true,name=false: {FeatureGates.Help}"),
-            new("corrupt-check-time", FlagKind.Duration, "0s", section, "Interval between comparisons of the whole store among members; 0 disables them."),
-            new("compact-hash-check-time", FlagKind.Duration, "1m", section, "Interval between comparisons of compaction hashes among members."),
-            new("compaction-batch-limit", FlagKind.Signed, "0", section, "Maximum number of revisions removed in a compaction batch.") { Notice = Slices },
-            new("compaction-sleep-interval", FlagKind.Duration, "0s", section, "Pause between two compaction batches.") { Notice = Slices },
-            new("watch-progress-notify-interval", FlagKind.Duration, "10m", section, "Interval between progress notifications on idle watches."),
-            new("bootstrap-defrag-threshold-megabytes", FlagKind.Number, "0", section, "Free space in MB above which the database is defragmented at start.") { Notice = "space is reclaimed while the server runs." },
-            new("downgrade-check-time", FlagKind.Duration, "5s", section, "Interval between checks of the downgrade status.") { Notice = "members notify each other of a completed downgrade." },
-            new("v2-deprecation", FlagKind.Choice, "write-only", section, "Deprecation phase of the v2 store.") { Choices = ["not-yet", "write-only", "write-only-drop-data", "gone"], Notice = "the v2 API is not retired here." },
-            new("next-cluster-version-compatible", FlagKind.Switch, "false", section, "Let members of the next version join.") { Notice = "they are always allowed to join." },
-            new("experimental-enable-v2v3", FlagKind.Text, "", section, "Prefix of v2 keys in the v3 store.") { Notice = "the v2 API uses a separate keyspace." },
-        ];
-        return [.. features, .. Experimental()];
+            new("enable-grpc-gateway", FlagKind.Switch, "true", Heirs.All, "Serve the JSON gateway at /v3/. The built-in dashboard needs it."),
+            new("enable-dashboard", FlagKind.Switch, "true", Heirs.All, "Serve the dashboard at /dashboard/."),
+            new("feature-gates", FlagKind.Text, "", Heirs.All, $"Feature gates, as name=true,name=false: {FeatureGates.Help}"),
+            new("corrupt-check-time", FlagKind.Duration, "0s", Heirs.All, "Interval between comparisons of the whole store among members; 0 disables them."),
+            new("compact-hash-check-time", FlagKind.Duration, "1m", Heirs.All, "Interval between comparisons of compaction hashes among members."),
+            new("compaction-batch-limit", FlagKind.Signed, "0", Heirs.All, "Maximum number of revisions removed in a compaction batch.") { Notice = Slices },
+            new("compaction-sleep-interval", FlagKind.Duration, "0s", Heirs.All, "Pause between two compaction batches.") { Notice = Slices },
+            new("watch-progress-notify-interval", FlagKind.Duration, "10m", Heirs.All, "Interval between progress notifications on idle watches."),
+            new("bootstrap-defrag-threshold-megabytes", FlagKind.Number, "0", Heirs.All, "Free space in MB above which the database is defragmented at start.") { Notice = "space is reclaimed while the server runs." },
+            new("downgrade-check-time", FlagKind.Duration, "5s", Heirs.All, "Interval between checks of the downgrade status.") { Notice = "members notify each other of a completed downgrade." },
+            new("v2-deprecation", FlagKind.Choice, "write-only", Heirs.All, "Deprecation phase of the v2 store.") { Choices = ["not-yet", "write-only", "write-only-drop-data", "gone"], Notice = "the v2 API is not retired here." },
+            new("next-cluster-version-compatible", FlagKind.Switch, "false", Heirs.All, "Let members of the next version join.") { Notice = "they are always allowed to join." },
+            new("experimental-enable-v2v3", FlagKind.Text, "", Heirs.All, "Prefix of v2 keys in the v3 store.") { Notice = "the v2 API uses a separate keyspace." },
+        ]);
     }
 
     // Gates that had flags, then flags that have lost their prefix.
     private static IEnumerable<FlagDefinition> Experimental()
     {
         const string section = "Experimental, old spellings";
-        yield return new("experimental-initial-corrupt-check", FlagKind.Switch, "false", section, "The same as --feature-gates=InitialCorruptCheck=true.");
-        yield return new("experimental-compact-hash-check-enabled", FlagKind.Switch, "false", section, "The same as --feature-gates=CompactHashCheck=true.");
-        yield return new("experimental-stop-grpc-service-on-defrag", FlagKind.Switch, "false", section, "Stop serving gRPC during defragmentation.") { Notice = FeatureGates.NoticeOf("StopGRPCServiceOnDefrag") };
-        yield return new("experimental-txn-mode-write-with-shared-buffer", FlagKind.Switch, "true", section, "Use a shared read buffer in write transactions.") { Notice = Bbolt };
-        yield return new("experimental-enable-lease-checkpoint", FlagKind.Switch, "false", section, "Checkpoint the remaining time of leases.") { Notice = FeatureGates.NoticeOf("LeaseCheckpoint") };
-        yield return new("experimental-enable-lease-checkpoint-persist", FlagKind.Switch, "false", section, "Persist lease checkpoints.") { Notice = FeatureGates.NoticeOf("LeaseCheckpointPersist") };
-        var lost = Member().Concat(Security()).Concat(Logging()).Concat(Profiling()).Concat(
-        [
-            new("corrupt-check-time", FlagKind.Duration, "0s", section, ""),
-            new("compact-hash-check-time", FlagKind.Duration, "1m", section, ""),
-            new("compaction-batch-limit", FlagKind.Signed, "0", section, ""),
-            new("compaction-sleep-interval", FlagKind.Duration, "0s", section, ""),
-            new("watch-progress-notify-interval", FlagKind.Duration, "10m", section, ""),
-            new("bootstrap-defrag-threshold-megabytes", FlagKind.Number, "0", section, ""),
-            new("downgrade-check-time", FlagKind.Duration, "5s", section, ""),
-        ]).ToDictionary(static flag => flag.Name);
+        var today = Member().Concat(Clustering()).Concat(Security()).Concat(Logging()).Concat(Profiling())
+            .Concat(Features()).ToDictionary(static flag => flag.Name);
         string[] names =
         [
             "corrupt-check-time", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",
@@ -102,51 +88,62 @@ public static partial class ServerFlags
             "warning-unary-request-duration", "memory-mlock", "snapshot-catchup-entries", "backend-bbolt-freelist-type",
             "peer-skip-client-san-verification", "enable-distributed-tracing", "distributed-tracing-address",
             "distributed-tracing-service-name", "distributed-tracing-instance-id", "distributed-tracing-sampling-rate",
+            "max-learners",
         ];
-        foreach (var name in names)
-        {
-            yield return new($"experimental-{name}", lost[name].Kind, lost[name].Default, section, $"Deprecated: use --{name}.") { SpellingOf = name };
-        }
+        return In(section,
+        [
+            new("experimental-initial-corrupt-check", FlagKind.Switch, "false", Heirs.All, "The same as --feature-gates=InitialCorruptCheck=true."),
+            new("experimental-compact-hash-check-enabled", FlagKind.Switch, "false", Heirs.All, "The same as --feature-gates=CompactHashCheck=true."),
+            new("experimental-stop-grpc-service-on-defrag", FlagKind.Switch, "false", Heirs.All, "Stop serving gRPC during defragmentation.") { Notice = FeatureGates.NoticeOf("StopGRPCServiceOnDefrag") },
+            new("experimental-txn-mode-write-with-shared-buffer", FlagKind.Switch, "true", Heirs.All, "Use a shared read buffer in write transactions.") { Notice = Bbolt },
+            new("experimental-enable-lease-checkpoint", FlagKind.Switch, "false", Heirs.All, "Checkpoint the remaining time of leases.") { Notice = FeatureGates.NoticeOf("LeaseCheckpoint") },
+            new("experimental-enable-lease-checkpoint-persist", FlagKind.Switch, "false", Heirs.All, "Persist lease checkpoints.") { Notice = FeatureGates.NoticeOf("LeaseCheckpointPersist") },
+            .. names.Select(name => Prefixed(today[name])),
+        ]);
 
-        yield return new("experimental-max-learners", FlagKind.Signed, "1", section, "Deprecated: use --max-learners.") { SpellingOf = "max-learners" };
+        static ServerFlag Prefixed(FlagDefinition flag)
+            => new($"experimental-{flag.Name}", flag.Kind, flag.Default, flag.Heirs, $"Deprecated: use --{flag.Name}.")
+            {
+                SpellingOf = flag.Name,
+            };
     }
 
     private static IEnumerable<FlagDefinition> Unsafe()
     {
         const string section = "Unsafe";
-        return
+        return In(section,
         [
-            new("force-new-cluster", FlagKind.Switch, "false", section, "Create a one-member cluster from this member's data, after quorum was lost permanently."),
-            new("unsafe-no-fsync", FlagKind.Switch, "false", section, "Do not fsync while serving. A crash of the machine then loses acknowledged writes and can corrupt the data; for tests only."),
-        ];
+            new("force-new-cluster", FlagKind.Switch, "false", Heirs.None, "Create a one-member cluster from this member's data, after quorum was lost permanently."),
+            new("unsafe-no-fsync", FlagKind.Switch, "false", Heirs.All, "Do not fsync while serving. A crash of the machine then loses acknowledged writes and can corrupt the data; for tests only."),
+        ]);
     }
 
     private static IEnumerable<FlagDefinition> Compatibility()
     {
         const string section = "Compatibility";
-        return
+        return In(section,
         [
-            new("compat-version", FlagKind.Text, "3.7.0", section, "etcd version that this server reports."),
-            new("version", FlagKind.Switch, "false", section, "Print the version and exit."),
-            new("help", FlagKind.Switch, "false", section, "Print this text and exit."),
-            new("h", FlagKind.Switch, "false", section, "Print this text and exit."),
-        ];
+            new("compat-version", FlagKind.Text, "3.7.0", Heirs.All, "etcd version that this server reports."),
+            new("version", FlagKind.Switch, "false", Heirs.All, "Print the version and exit."),
+            new("help", FlagKind.Switch, "false", Heirs.All, "Print this text and exit."),
+            new("h", FlagKind.Switch, "false", Heirs.All, "Print this text and exit."),
+        ]);
     }
 
     private static IEnumerable<FlagDefinition> OfOldGuides()
     {
         const string section = "Of etcd 0.4 and 2.x";
-        FlagDefinition[] flags =
+        ServerFlag[] flags =
         [
-            new("addr", FlagKind.Text, "", section, "host:port to advertise to clients, and to listen on."),
-            new("bind-addr", FlagKind.Text, "", section, "host or host:port to listen on for clients."),
-            new("peer-addr", FlagKind.Text, "", section, "host:port to advertise to the other members, and to listen on."),
-            new("peer-bind-addr", FlagKind.Text, "", section, "host or host:port to listen on for the other members."),
-            new("peers", FlagKind.Text, "", section, "Comma-separated host:port of the other initial members."),
-            new("ca-file", FlagKind.Text, "", section, "The same as --trusted-ca-file with --client-cert-auth."),
-            new("peer-ca-file", FlagKind.Text, "", section, "The same as --peer-trusted-ca-file with --peer-client-cert-auth."),
+            new("addr", FlagKind.Text, "", Heirs.SameMember, "host:port to advertise to clients, and to listen on."),
+            new("bind-addr", FlagKind.Text, "", Heirs.SameMember, "host or host:port to listen on for clients."),
+            new("peer-addr", FlagKind.Text, "", Heirs.SameMember, "host:port to advertise to the other members, and to listen on."),
+            new("peer-bind-addr", FlagKind.Text, "", Heirs.SameMember, "host or host:port to listen on for the other members."),
+            new("peers", FlagKind.Text, "", Heirs.SameMember, "Comma-separated host:port of the other initial members."),
+            new("ca-file", FlagKind.Text, "", Heirs.All, "The same as --trusted-ca-file with --client-cert-auth."),
+            new("peer-ca-file", FlagKind.Text, "", Heirs.All, "The same as --peer-trusted-ca-file with --peer-client-cert-auth."),
         ];
-        return flags.Select(static flag => flag with { IsInEnvironment = false });
+        return In(section, flags).Select(static flag => flag with { IsInEnvironment = false });
     }
 
     // etcd takes these with a warning, so that command lines of its first versions still start.
@@ -157,9 +154,11 @@ public static partial class ServerFlags
             "cluster-active-size", "cluster-remove-delay", "cluster-sync-interval", "config", "force", "max-result-buffer",
             "max-retry-attempts", "peer-heartbeat-interval", "peer-election-timeout", "retry-interval", "snapshot", "v", "vv",
         ];
-        return names.Select(static name => new FlagDefinition(name, FlagKind.Ignored, "", "No longer used", "A flag of etcd 0.4.")
+        const string help = "A flag of etcd 0.4.";
+        var flags = names.Select(static name => new ServerFlag(name, FlagKind.Ignored, "", Heirs.All, help)
         {
             Notice = "etcd no longer supports it either.",
         });
+        return In("No longer used", flags);
     }
 }

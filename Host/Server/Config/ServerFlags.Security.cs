@@ -1,3 +1,5 @@
+using ActorEtcd.Host.Member.Runtime;
+
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
@@ -7,50 +9,50 @@ public static partial class ServerFlags
     private static IEnumerable<FlagDefinition> Security()
     {
         const string section = "Security";
-        return
+        return In(section,
         [
-            new("cert-file", FlagKind.Text, "", section, "Server certificate (PEM), required for https client URLs."),
-            new("key-file", FlagKind.Text, "", section, "PEM file with the key of that certificate."),
-            new("client-cert-file", FlagKind.Text, "", section, "Certificate for calls of the dashboard and the v2 proxy to members' client URLs; defaults to --cert-file."),
-            new("client-key-file", FlagKind.Text, "", section, "Key of that certificate."),
-            new("client-cert-auth", FlagKind.Switch, "false", section, "Require client certificates, and take their common names as users."),
-            new("trusted-ca-file", FlagKind.Text, "", section, "CA bundle (PEM) to verify client certificates."),
-            new("client-crl-file", FlagKind.Text, "", section, "Certificate revocation list for client certificates."),
-            new("client-cert-allowed-hostname", FlagKind.List, "", section, "Allowed host names or addresses in client certificates."),
-            new("client-cert-allowed-cn", FlagKind.List, "", section, "Allowed common names in client certificates."),
-            new("auto-tls", FlagKind.Switch, "false", section, "Generate a self-signed certificate for https client URLs."),
-            new("peer-cert-file", FlagKind.Text, "", section, "Peer certificate (PEM), required for https peer URLs."),
-            new("peer-key-file", FlagKind.Text, "", section, "PEM file with the key of that certificate."),
-            new("peer-client-cert-file", FlagKind.Text, "", section, "Certificate for outgoing peer connections; defaults to --peer-cert-file."),
-            new("peer-client-key-file", FlagKind.Text, "", section, "Key of that certificate."),
-            new("peer-client-cert-auth", FlagKind.Switch, "false", section, "Require peer certificates."),
-            new("peer-trusted-ca-file", FlagKind.Text, "", section, "CA bundle (PEM) to verify peer certificates."),
-            new("peer-auto-tls", FlagKind.Switch, "false", section, "Generate a self-signed certificate for https peer URLs; peer certificates are then not verified."),
-            new("peer-crl-file", FlagKind.Text, "", section, "Certificate revocation list for peer certificates."),
-            new("peer-cert-allowed-cn", FlagKind.List, "", section, "Allowed common names in peer certificates."),
-            new("peer-cert-allowed-hostname", FlagKind.List, "", section, "Allowed host names or addresses in peer certificates."),
-            new("peer-skip-client-san-verification", FlagKind.Switch, "false", section, "Do not compare a peer's address with the names in its certificate."),
-            new("self-signed-cert-validity", FlagKind.Number, "1", section, "Validity of self-signed certificates in years."),
-            new("cipher-suites", FlagKind.List, "", section, "TLS 1.2 cipher suites by their Go names; defaults to those of the platform."),
-            new("tls-min-version", FlagKind.Text, "TLS1.2", section, "Minimum TLS version: TLS1.2 or TLS1.3."),
-            new("tls-max-version", FlagKind.Text, "", section, "Maximum TLS version: TLS1.2 or TLS1.3; defaults to the newest."),
-            new("cors", FlagKind.Origins, "*", section, "Allowed origins of cross-origin requests (CORS); * allows all."),
-            new("host-whitelist", FlagKind.List, "*", section, "Allowed host names in requests to client URLs without TLS; * allows all."),
-        ];
+            new("cert-file", FlagKind.Text, "", Heirs.All, "Server certificate (PEM), required for https client URLs."),
+            new("key-file", FlagKind.Text, "", Heirs.All, "PEM file with the key of that certificate."),
+            new("client-cert-file", FlagKind.Text, "", Heirs.All, "Certificate for calls of the dashboard and the v2 proxy to members' client URLs; defaults to --cert-file."),
+            new("client-key-file", FlagKind.Text, "", Heirs.All, "Key of that certificate."),
+            new("client-cert-auth", FlagKind.Switch, "false", Heirs.All, "Require client certificates, and take their common names as users."),
+            new("trusted-ca-file", FlagKind.Text, "", Heirs.All, "CA bundle (PEM) to verify client certificates."),
+            new("client-crl-file", FlagKind.Text, "", Heirs.All, "Certificate revocation list for client certificates."),
+            new("client-cert-allowed-hostname", FlagKind.List, "", Heirs.All, "Allowed host names or addresses in client certificates."),
+            new("client-cert-allowed-cn", FlagKind.List, "", Heirs.All, "Allowed common names in client certificates."),
+            new("auto-tls", FlagKind.Switch, "false", Heirs.All, "Generate a self-signed certificate for https client URLs."),
+            new("peer-cert-file", FlagKind.Text, "", Heirs.All, "Peer certificate (PEM), required for https peer URLs."),
+            new("peer-key-file", FlagKind.Text, "", Heirs.All, "PEM file with the key of that certificate."),
+            new("peer-client-cert-file", FlagKind.Text, "", Heirs.All, "Certificate for outgoing peer connections; defaults to --peer-cert-file."),
+            new("peer-client-key-file", FlagKind.Text, "", Heirs.All, "Key of that certificate."),
+            new("peer-client-cert-auth", FlagKind.Switch, "false", Heirs.All, "Require peer certificates."),
+            new("peer-trusted-ca-file", FlagKind.Text, "", Heirs.All, "CA bundle (PEM) to verify peer certificates."),
+            new("peer-auto-tls", FlagKind.Switch, "false", Heirs.All, "Generate a self-signed certificate for https peer URLs; peer certificates are then not verified."),
+            new("peer-crl-file", FlagKind.Text, "", Heirs.All, "Certificate revocation list for peer certificates."),
+            new("peer-cert-allowed-cn", FlagKind.List, "", Heirs.All, "Allowed common names in peer certificates."),
+            new("peer-cert-allowed-hostname", FlagKind.List, "", Heirs.All, "Allowed host names or addresses in peer certificates."),
+            new("peer-skip-client-san-verification", FlagKind.Switch, "false", Heirs.All, "Do not compare a peer's address with the names in its certificate."),
+            new("self-signed-cert-validity", FlagKind.Number, "1", Heirs.All, "Validity of self-signed certificates in years."),
+            new("cipher-suites", FlagKind.List, "", Heirs.All, "TLS 1.2 cipher suites by their Go names; defaults to those of the platform."),
+            new("tls-min-version", FlagKind.Text, "TLS1.2", Heirs.All, "Minimum TLS version: TLS1.2 or TLS1.3."),
+            new("tls-max-version", FlagKind.Text, "", Heirs.All, "Maximum TLS version: TLS1.2 or TLS1.3; defaults to the newest."),
+            new("cors", FlagKind.Origins, "*", Heirs.All, "Allowed origins of cross-origin requests (CORS); * allows all."),
+            new("host-whitelist", FlagKind.List, "*", Heirs.All, "Allowed host names in requests to client URLs without TLS; * allows all."),
+        ]);
     }
 
     private static IEnumerable<FlagDefinition> Auth()
     {
         const string section = "Auth";
-        return
+        return In(section,
         [
-            new("auth-file", FlagKind.Text, "", section, "JSON file of users and roles. "
+            new("auth-file", FlagKind.Text, "", Heirs.AllButStandby, "JSON file of users and roles. "
                 + "The member enables auth before it serves a client, and applies a change once most members have it."),
-            new("auth-token", FlagKind.Text, "simple", section, "Token type: 'simple', or 'jwt,pub-key=<file>,priv-key=<file>,sign-method=<method>,ttl=<duration>'."),
-            new("bcrypt-cost", FlagKind.Number, "10", section, "bcrypt cost of password hashes, from 4 to 31; each step doubles the time."),
-            new("auth-token-ttl", FlagKind.Number, "300", section, "Lifetime of an unused simple token in seconds."),
-            new("audit-log", FlagKind.Text, "", section, "Record each write and each refused request as a JSON line: in this file, or in the member's log with 'log'."),
-            new("audit-log-rotation-config-json", FlagKind.Text, """{"maxsize": 100, "maxbackups": 10}""", section, "Rotation of the audit file, with the fields of --log-rotation-config-json."),
-        ];
+            new("auth-token", FlagKind.Text, "simple", Heirs.All, "Token type: 'simple', or 'jwt,pub-key=<file>,priv-key=<file>,sign-method=<method>,ttl=<duration>'."),
+            new("bcrypt-cost", FlagKind.Number, "10", Heirs.All, "bcrypt cost of password hashes, from 4 to 31; each step doubles the time."),
+            new("auth-token-ttl", FlagKind.Number, "300", Heirs.All, "Lifetime of an unused simple token in seconds."),
+            new("audit-log", FlagKind.Text, "", Heirs.All, "Record each write and each refused request as a JSON line: in this file, or in the member's log with 'log'."),
+            new("audit-log-rotation-config-json", FlagKind.Text, """{"maxsize": 100, "maxbackups": 10}""", Heirs.All, "Rotation of the audit file, with the fields of --log-rotation-config-json."),
+        ]);
     }
 }

@@ -1,3 +1,5 @@
+using ActorEtcd.Host.Member.Runtime;
+
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
@@ -7,15 +9,15 @@ public static partial class ServerFlags
     private static IEnumerable<FlagDefinition> Standby()
     {
         const string section = "Standby";
-        return
+        return In(section,
         [
-            new("standby-of", FlagKind.List, "", section, "Client endpoints of a cluster to follow. A new cluster becomes its read-only copy until it is promoted."),
-            new("standby-cacert", FlagKind.Text, "", section, "CA bundle (PEM) to verify the source's certificates."),
-            new("standby-cert", FlagKind.Text, "", section, "Client certificate (PEM) for the source."),
-            new("standby-key", FlagKind.Text, "", section, "PEM file with the key of that certificate."),
-            new("standby-user", FlagKind.Text, "", section, "User of the source, with the root role."),
-            new("standby-password-file", FlagKind.Text, "", section, "File with the password of that user."),
-            new("standby-check-interval", FlagKind.Duration, "1m", section, "Minimum time between hash comparisons with the source; 0 turns them off."),
-        ];
+            new("standby-of", FlagKind.List, "", Heirs.NewMember, "Client endpoints of a cluster to follow. A new cluster becomes its read-only copy until it is promoted."),
+            new("standby-cacert", FlagKind.Text, "", Heirs.NewMember, "CA bundle (PEM) to verify the source's certificates."),
+            new("standby-cert", FlagKind.Text, "", Heirs.NewMember, "Client certificate (PEM) for the source."),
+            new("standby-key", FlagKind.Text, "", Heirs.NewMember, "PEM file with the key of that certificate."),
+            new("standby-user", FlagKind.Text, "", Heirs.NewMember, "User of the source, with the root role."),
+            new("standby-password-file", FlagKind.Text, "", Heirs.NewMember, "File with the password of that user."),
+            new("standby-check-interval", FlagKind.Duration, "1m", Heirs.NewMember, "Minimum time between hash comparisons with the source; 0 turns them off."),
+        ]);
     }
 }

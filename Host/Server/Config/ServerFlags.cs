@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorEtcd.Host.Server.Config;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
@@ -13,7 +14,7 @@ public static partial class ServerFlags
     [
         .. Member(), .. Clustering(), .. Arbiter(), .. Backup(), .. Standby(),
         .. Proxy(), .. Security(), .. Auth(), .. Logging(), .. Profiling(),
-        .. Features(), .. Unsafe(), .. Compatibility(), .. OfOldGuides(), .. NoLongerUsed(),
+        .. Features(), .. Experimental(), .. Unsafe(), .. Compatibility(), .. OfOldGuides(), .. NoLongerUsed(),
     ];
 
     /// <summary>The help text, complete.</summary>
@@ -53,6 +54,9 @@ public static partial class ServerFlags
 
         return text.ToString();
     }
+
+    private static IEnumerable<FlagDefinition> In(string section, IEnumerable<ServerFlag> rows)
+        => rows.Select(row => row.In(section));
 
     private static void Usage(System.Text.StringBuilder text, string form, string help)
         => text.AppendLine().Append("  actor-etcd ").AppendLine(form).Append("      ").AppendLine(help);

@@ -1,3 +1,6 @@
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Runtime;
+
 namespace ActorEtcd.Host.Tools.Init;
 
 /// <summary>
@@ -6,17 +9,9 @@ namespace ActorEtcd.Host.Tools.Init;
 /// </summary>
 internal static class Inheritance
 {
-    private static readonly string[] OwnSettings =
-    [
-        "ETCD_NAME=", "ETCD_LISTEN_CLIENT_URLS=", "ETCD_ADVERTISE_CLIENT_URLS=", "ETCD_LISTEN_PEER_URLS=",
-        "ETCD_INITIAL_ADVERTISE_PEER_URLS=", "ETCD_INITIAL_CLUSTER=", "ETCD_INITIAL_CLUSTER_STATE=",
-        "ETCD_FORCE_NEW_CLUSTER=", "ETCD_LEADER_PRIORITY=", "ETCD_DISTRIBUTED_TRACING_INSTANCE_ID=",
-        "ETCD_EXPERIMENTAL_DISTRIBUTED_TRACING_INSTANCE_ID=",
-    ];
-
-    // Two clusters must not write to one backup, and a standby can have neither an arbiter nor users of its own.
-    private static readonly string[] ClusterSettings =
-        ["ETCD_INITIAL_CLUSTER_TOKEN=", "ETCD_BACKUP_", "ETCD_STANDBY_", "ETCD_ARBITER", "ETCD_AUTH_FILE="];
+    private static readonly Dictionary<string, Heirs> HeirsByVariable = ServerFlags.All
+        .Where(static flag => flag.IsInEnvironment)
+        .ToDictionary(static flag => flag.EnvironmentVariable, static flag => flag.Heirs);
 
     // As prefixes, these also match copies such as peer-key.pem.bak.
     private static readonly string[] OwnFiles =
@@ -24,15 +19,20 @@ internal static class Inheritance
 
     public static bool IsSharedFile(string path) => !StartsWithAny(Path.GetFileName(path), OwnFiles);
 
+    /// <summary>A variable that sets no flag, such as a credential for S3, passes to every heir.</summary>
+    public static bool Passes(string variable, Heirs heir)
+        => HeirsByVariable.GetValueOrDefault(variable, Heirs.All).HasFlag(heir);
+
     /// <summary>The member's own lines of <paramref name="generated"/>, and then the model's shared ones.</summary>
     public static string Settings(
         PlannedMember member, string generated, PlannedMember model, string[] modelLines, bool isOtherCluster = false)
     {
+        var heir = isOtherCluster ? Heirs.Standby : Heirs.NewMember;
         var own = generated.ReplaceLineEndings("\n").Split('\n').Where(Differs);
         var shared = modelLines.Where(line => !Differs(line)).Select(WithOwnAddress);
         return string.Join('\n', own.Append("").Concat(shared));
 
-        bool Differs(string line) => IsOwn(line) || (isOtherCluster && StartsWithAny(line, ClusterSettings));
+        bool Differs(string line) => IsGeneratedForOne(line) || !Passes(line.Split('=')[0].Trim(), heir);
 
         // Other URLs, such as the backup's, may really mean the model's host.
         string WithOwnAddress(string line) => StartsWithAny(line, "ETCD_LISTEN_")
@@ -50,11 +50,11 @@ internal static class Inheritance
         return ([.. model.HostsOf("server").Except([model.Member.Host, .. own])], model.Member == member ? own : []);
     }
 
-    private static bool IsOwn(string line)
+    private static bool IsGeneratedForOne(string line)
     {
         var isUneditedGates = line is "ETCD_FEATURE_GATES=\"\"" or "ETCD_FEATURE_GATES=\"SetMemberLocalAddr=true\"";
         var isCommentOnState = StartsWithAny(line, "# With \"existing\"");
-        return isUneditedGates || isCommentOnState || StartsWithAny(line, OwnSettings);
+        return isUneditedGates || isCommentOnState;
     }
 
     private static string HostInUrl(PlannedMember member) => $"//{new Uri(member.ClientUrl).Host}:";

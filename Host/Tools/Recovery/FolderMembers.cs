@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Recovery.Installing;
 using ActorEtcd.Persistence.Files;
@@ -52,8 +53,7 @@ internal sealed class FolderMembers
         _folder.UpdateAddresses();
         foreach (var member in All)
         {
-            var settings = SettingsOf(member).Without("ETCD_FORCE_NEW_CLUSTER").Without("ETCD_STANDBY_");
-            DurableFiles.Replace(SettingsPathOf(member), settings.Encode());
+            DurableFiles.Replace(SettingsPathOf(member), SettingsOf(member).For(Heirs.Recovery).Encode());
         }
     }
 
@@ -75,8 +75,7 @@ internal sealed class FolderMembers
                 DurableFiles.Rename(file, Path.Combine(retired, $"{member.Name}-{Path.GetFileName(file)}"));
             }
 
-            var detached = settings.Without("ETCD_BACKUP_").Without("ETCD_ARBITER");
-            DurableFiles.Replace(SettingsPathOf(member), detached.Encode());
+            DurableFiles.Replace(SettingsPathOf(member), settings.For(Heirs.Copy).Encode());
         }
     }
 

@@ -1,4 +1,6 @@
 using System.Text;
+using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Tools.Init;
 
 namespace ActorEtcd.Host.Tools.Recovery.Installing;
 
@@ -21,9 +23,9 @@ internal sealed class SettingsText(IEnumerable<string> lines)
 
     public static SettingsText Decode(byte[] content) => new(Encoding.UTF8.GetString(content).Split('\n'));
 
-    /// <summary>Turns the variables that begin with the prefix into comments.</summary>
-    public SettingsText Without(string prefix) => new(_lines.Select(
-        line => NameIn(line)?.StartsWith(prefix, StringComparison.Ordinal) == true ? $"#{line}" : line));
+    /// <summary>Turns the variables that the heir does not inherit into comments.</summary>
+    public SettingsText For(Heirs heir)
+        => new(_lines.Select(line => NameIn(line) is { } name && !Inheritance.Passes(name, heir) ? $"#{line}" : line));
 
     public byte[] Encode() => Encoding.UTF8.GetBytes(string.Join('\n', _lines) + "\n");
 
