@@ -17,20 +17,7 @@ internal static class ServerMemberSettings
         IsEmbedded = false,
         PeerListeners = [.. options.ListenPeerUrls.Select(static url => new PeerListenEndPoint(url.ToListenEndPoint(), url.IsTls))],
         AdvertiseClientUrls = [.. options.AdvertiseClientUrls.Select(static url => url.ToString())],
-        HeartbeatInterval = options.HeartbeatInterval,
-        ElectionTimeout = options.ElectionTimeout,
-        ShortFirstElection = options.ShortFirstElection,
-        PreVote = options.PreVote,
-        LeaderPriority = options.LeaderPriority,
-        StrictReconfigurationCheck = options.StrictReconfigurationCheck,
-        LearnersMax = options.LearnersMax,
-        AutoPromoteLearners = options.AutoPromoteLearners,
-        SnapshotCount = options.SnapshotCount,
-        SnapshotsMax = options.SnapshotsMax,
-        CatchUpEntries = options.CatchUpEntries,
-        QuotaBytes = options.QuotaBytes,
-        TxnOpsMax = options.TxnOpsMax,
-        RequestBytesMax = options.RequestBytesMax,
+        Values = options.Values,
         AutoCompaction = new AutoCompactionSettings(options.AutoCompaction.Period, options.AutoCompaction.Revisions)
         {
             // Without a retention, the history belongs to the application, which compacts it.
@@ -39,11 +26,9 @@ internal static class ServerMemberSettings
         HashCheck = new HashCheckSettings
         {
             CheckAtStart = options.Corruption.CheckAtStart,
-            CheckTime = options.Corruption.CheckTime,
+            CheckTime = options.Values.Get(SettingTable.CorruptCheckTime),
             CompactionCheckTime = options.Corruption.ChecksCompactions ? options.Corruption.CompactionCheckTime : TimeSpan.Zero,
         },
-        WatchProgressInterval = options.WatchProgressInterval,
-        WarningApplyDuration = options.WarningApplyDuration,
         Backup = options.Backup,
         Standby = options.Standby,
         Arbiter = options.Arbiter,

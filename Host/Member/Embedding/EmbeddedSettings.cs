@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using ActorEtcd.Alarms;
 using ActorEtcd.Compaction;
 using ActorEtcd.Host.Client.Text;
@@ -30,8 +31,8 @@ internal static class EmbeddedSettings
     {
         // The peer transport gets here before the extension, and would create the data directory.
         _ = RemoteSettings.Read(etcd);
-        var (heartbeat, election) = (Interval(etcd, "heartbeat-interval"), Interval(etcd, "election-timeout"));
-        if (election.Ticks / 5 < heartbeat.Ticks)
+        var values = ValuesOf(etcd);
+        if (values.Get(SettingTable.ElectionTimeout).Ticks / 5 < values.Get(SettingTable.HeartbeatInterval).Ticks)
         {
             throw new ConfigurationException("akka.etcd: election-timeout must be at least five times heartbeat-interval");
         }
@@ -42,20 +43,7 @@ internal static class EmbeddedSettings
             IsEmbedded = true,
             PeerListeners = [.. Parts(Text(etcd, "listen-peer-urls")).Select(MemberTransport.ListenerAt)],
             AdvertiseClientUrls = [.. ClientUrlsOf(etcd)],
-            HeartbeatInterval = heartbeat,
-            ElectionTimeout = election,
-            ShortFirstElection = Switch(etcd, "initial-election-tick-advance"),
-            PreVote = Switch(etcd, "pre-vote"),
-            LeaderPriority = Count(etcd, "leader-priority"),
-            StrictReconfigurationCheck = Switch(etcd, "strict-reconfig-check"),
-            LearnersMax = Count(etcd, "max-learners"),
-            AutoPromoteLearners = Switch(etcd, "auto-promote-learners"),
-            SnapshotCount = Number(etcd, "snapshot-count"),
-            SnapshotsMax = Count(etcd, "max-snapshots") is > 0 and var kept ? kept : int.MaxValue,
-            CatchUpEntries = Count(etcd, "raft.catch-up-entries"),
-            QuotaBytes = Size(etcd, "quota-bytes", long.MaxValue),
-            TxnOpsMax = Count(etcd, "max-txn-ops"),
-            RequestBytesMax = (int)Size(etcd, "max-request-bytes", int.MaxValue / 2),
+            Values = values,
             AutoCompaction = AutoCompactionOf(etcd) with
             {
                 CompactsNearQuota = Switch(etcd, "auto-compaction.near-quota"),
@@ -63,11 +51,9 @@ internal static class EmbeddedSettings
             HashCheck = new HashCheckSettings
             {
                 CheckAtStart = Switch(etcd, "initial-corrupt-check"),
-                CheckTime = Duration(etcd, "corrupt-check-time"),
+                CheckTime = values.Get(SettingTable.CorruptCheckTime),
                 CompactionCheckTime = Duration(etcd, "compact-hash-check-time"),
             },
-            WatchProgressInterval = Interval(etcd, "watch-progress-notify-interval"),
-            WarningApplyDuration = Duration(etcd, "warning-apply-duration"),
             Backup = BackupSettings.Read(etcd),
             Standby = StandbySettings.Read(etcd),
             Arbiter = ArbiterOf(etcd),
@@ -99,6 +85,23 @@ internal static class EmbeddedSettings
 
     public static TimeSpan Interval(Akka.Configuration.Config etcd, string key)
         => Value(key, key => Duration(etcd, key), static time => time > TimeSpan.Zero, "a duration above zero");
+
+    private static SettingValues ValuesOf(Akka.Configuration.Config etcd)
+    {
+        return SettingTable.All.Aggregate(SettingValues.Default, (values, row) => row switch
+        {
+            Setting<bool> isOn => values.With(isOn, Switch(etcd, row.Key)),
+            Setting<int> number => values.With(number, (int)NumberOf(row)),
+            Setting<long> number => values.With(number, NumberOf(row)),
+            Setting<TimeSpan> time when row.IsInterval => values.With(time, Interval(etcd, row.Key)),
+            Setting<TimeSpan> time => values.With(time, Duration(etcd, row.Key)),
+            _ => throw new UnreachableException($"akka.etcd.{row.Key} has a type without a reader"),
+        });
+
+        long NumberOf(Setting row) => row.IsSize
+            ? Size(etcd, row.Key, Math.Max(row.Min, 1), row.Max)
+            : Number(etcd, row.Key, row.Min, row.Max);
+    }
 
     private static StartupSettings StartupOf(Akka.Configuration.Config etcd)
     {
@@ -135,7 +138,7 @@ internal static class EmbeddedSettings
         try
         {
             string TextOf(string key) => HoconText.Of(etcd.GetValue(key), Scope + key);
-            return ArbiterSettings.Read(Scope, TextOf, Switch(etcd, "pre-vote"), ClientUrlsOf(etcd))
+            return ArbiterSettings.Read(Scope, TextOf, Switch(etcd, SettingTable.PreVote.Key), ClientUrlsOf(etcd))
                 ?? (Array.Find(ArbiterSettings.CredentialNames, key => TextOf(key).Length > 0) is { } unused
                     ? throw new ConfigurationException($"{Scope}{unused} needs {Scope}{ArbiterSettings.Name}")
                     : null);
@@ -163,13 +166,17 @@ internal static class EmbeddedSettings
 
     public static bool Switch(Akka.Configuration.Config etcd, string key) => HoconSwitch.Read(etcd, "akka.etcd.", key);
 
-    private static int Count(Akka.Configuration.Config etcd, string key)
-        => Value(key, key => etcd.GetInt(key), static count => count >= 0, $"a number from 0 to {int.MaxValue}");
+    private static long Number(Akka.Configuration.Config etcd, string key, long min = 0, long max = long.MaxValue)
+    {
+        var expected = max == long.MaxValue ? $"a number of {min} or more" : $"a number from {min} to {max}";
+        return Value(key, key => etcd.GetLong(key), number => number >= min && number <= max, expected);
+    }
 
-    private static long Number(Akka.Configuration.Config etcd, string key) => Value(key, key => etcd.GetLong(key), static count => count >= 0, "a number of 0 or more");
-
-    private static long Size(Akka.Configuration.Config etcd, string key, long max)
-        => Value(key, key => etcd.GetByteSize(key) ?? 0, size => size > 0 && size <= max, $"a size such as 16MiB, from 1 to {max} bytes");
+    private static long Size(Akka.Configuration.Config etcd, string key, long min, long max)
+    {
+        var expected = $"a size such as 16MiB, from {min} to {max} bytes";
+        return Value(key, key => etcd.GetByteSize(key) ?? 0, size => size >= min && size <= max, expected);
+    }
 
     private static TimeSpan Duration(Akka.Configuration.Config etcd, string key)
         => Value(key, key => etcd.GetTimeSpan(key, allowInfinite: false), static time => time >= TimeSpan.Zero, "a duration such as 10s");

@@ -16,7 +16,8 @@ internal static class MemberHocon
     public static Akka.Configuration.Config Of(MemberSettings settings, MemberStart start)
     {
         // A peer message holds at least one entry, however large, or a checkpoint's manifest.
-        var frameBytes = Math.Max(ManifestBytesMax, (2L * settings.RequestBytesMax) + (1024 * 1024));
+        var requestBytes = settings.Values.Get(SettingTable.RequestBytesMax);
+        var frameBytes = Math.Max(ManifestBytesMax, (2L * requestBytes) + (1024 * 1024));
         return ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
             akka.remote.etcd.frame-bytes-max = {{frameBytes}}b
             {{PersistenceConfig.JournalPluginId}} {
@@ -26,7 +27,7 @@ internal static class MemberHocon
             }
             {{PersistenceConfig.SnapshotPluginId}} {
               directory = {{Quote(start.Directory.SnapPath)}}
-              keep = {{settings.SnapshotsMax}}
+              keep = {{settings.Values.Get(SettingTable.SnapshotsMax)}}
             }
             """));
     }

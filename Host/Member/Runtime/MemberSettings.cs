@@ -17,9 +17,6 @@ namespace ActorEtcd.Host.Member.Runtime;
 /// </summary>
 internal sealed record MemberSettings
 {
-    public const long SnapshotCountDefault = 10_000;
-    public const int CatchUpEntriesDefault = 5_000;
-
     /// <summary>Identity, directories and the initial cluster.</summary>
     public required StartupSettings Startup { get; init; }
 
@@ -31,43 +28,15 @@ internal sealed record MemberSettings
 
     public required ImmutableArray<string> AdvertiseClientUrls { get; init; }
 
-    public required TimeSpan HeartbeatInterval { get; init; }
+    public required SettingValues Values { get; init; }
 
-    public required TimeSpan ElectionTimeout { get; init; }
+    public TimeSpan ElectionTimeout => Values.Get(SettingTable.ElectionTimeout);
 
-    public required bool ShortFirstElection { get; init; }
-
-    public required bool PreVote { get; init; }
-
-    public required int LeaderPriority { get; init; }
-
-    public required bool StrictReconfigurationCheck { get; init; }
-
-    public required int LearnersMax { get; init; }
-
-    public required bool AutoPromoteLearners { get; init; }
-
-    /// <summary>As in etcd, 0 means the default.</summary>
-    public required long SnapshotCount { get; init => field = value > 0 ? value : SnapshotCountDefault; }
-
-    public required int SnapshotsMax { get; init; }
-
-    /// <summary>As in etcd, 0 means the default.</summary>
-    public required int CatchUpEntries { get; init => field = value > 0 ? value : CatchUpEntriesDefault; }
-
-    public required long QuotaBytes { get; init; }
-
-    public required int TxnOpsMax { get; init; }
-
-    public required int RequestBytesMax { get; init; }
+    public bool AutoPromoteLearners => Values.Get(SettingTable.AutoPromoteLearners);
 
     public required AutoCompactionSettings AutoCompaction { get; init; }
 
     public required HashCheckSettings HashCheck { get; init; }
-
-    public required TimeSpan WatchProgressInterval { get; init; }
-
-    public required TimeSpan WarningApplyDuration { get; init; }
 
     /// <summary>Null without continuous backup.</summary>
     public required BackupSettings? Backup { get; init; }

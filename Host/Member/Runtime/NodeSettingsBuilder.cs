@@ -39,35 +39,41 @@ internal static class NodeSettingsBuilder
         Akka.Configuration.Config config,
         Action<string> onFatal)
     {
+        var values = member.Values;
+        var heartbeat = values.Get(SettingTable.HeartbeatInterval);
+        var requestBytes = values.Get(SettingTable.RequestBytesMax);
         var requests = EtcdConfig.Apply(config, RequestSettings.For(member.ElectionTimeout));
         var raft = EtcdConfig.Apply(config, new RaftSettings
         {
             Id = start.Self,
             IsForced = member.Startup.ForceNewCluster && start.HasHistoryToForce,
             InitialConfiguration = start.Configuration,
-            HeartbeatInterval = member.HeartbeatInterval,
+            HeartbeatInterval = heartbeat,
             ElectionTimeout = member.ElectionTimeout,
-            ShortFirstElection = member.ShortFirstElection,
-            PreVote = member.PreVote,
-            LeaderPriority = member.LeaderPriority,
+            ShortFirstElection = values.Get(SettingTable.ShortFirstElection),
+            PreVote = values.Get(SettingTable.PreVote),
+            LeaderPriority = values.Get(SettingTable.LeaderPriority),
             RandomSeed = member.RandomSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue),
             LostLogGroup = start.LostLogGroup,
         });
         return FitToHeap(HeapLimit.Bytes, new EtcdSettings
         {
-            Raft = raft with { CatchUpEntries = member.CatchUpEntries },
+            Raft = raft with { CatchUpEntries = values.Get(SettingTable.CatchUpEntries) },
             HasClusterOfMembers = !member.IsEmbedded,
             Bootstrap = start.State,
             BootstrapEntries = start.Entries,
             ForceNewCluster = member.Startup.ForceNewCluster,
-            StrictReconfigurationCheck = member.StrictReconfigurationCheck,
-            LearnersMax = member.LearnersMax,
+            StrictReconfigurationCheck = values.Get(SettingTable.StrictReconfigurationCheck),
+            LearnersMax = values.Get(SettingTable.LearnersMax),
             Peers = peers,
             Segments = segments,
-            Watch = new WatchSettings(member.WatchProgressInterval, member.RequestBytesMax + GrpcOverheadBytes),
+            Watch = new WatchSettings(values.Get(SettingTable.WatchProgressInterval), requestBytes + GrpcOverheadBytes),
             Lease = new LeaseSettings(start.Self, member.ElectionTimeout, requests.RequestTimeout),
             Requests = requests with { PrioritizesRevokes = member.PrioritizesRevokes },
-            Apply = EtcdConfig.Apply(config, new ApplySettings(member.SnapshotCount) { SlowBatch = member.WarningApplyDuration }),
+            Apply = EtcdConfig.Apply(config, new ApplySettings(values.Get(SettingTable.SnapshotCount))
+            {
+                SlowBatch = values.Get(SettingTable.WarningApplyDuration),
+            }),
             Store = EtcdConfig.Apply(config, new StoreSettings()),
             RequestIds = new RequestIds(start.Self, TimeProvider.System.GetUtcNow()),
             AutoCompaction = member.AutoCompaction,
@@ -76,10 +82,10 @@ internal static class NodeSettingsBuilder
             SalvageCommand = Refusals.Salvage(member.Startup),
             HashCheck = member.HashCheck with { AnswerWithin = requests.RequestTimeout },
             ServerVersion = ClusterVersions.MajorMinor(Version.Parse(member.Startup.Version)),
-            RequestBytesMax = member.RequestBytesMax,
-            TxnOpsMax = member.TxnOpsMax,
-            QuotaBytes = member.QuotaBytes,
-            LeaseTtlSecondsMin = LeaseSettings.TtlSecondsMin(member.HeartbeatInterval, member.ElectionTimeout),
+            RequestBytesMax = requestBytes,
+            TxnOpsMax = values.Get(SettingTable.TxnOpsMax),
+            QuotaBytes = values.Get(SettingTable.QuotaBytes),
+            LeaseTtlSecondsMin = LeaseSettings.TtlSecondsMin(heartbeat, member.ElectionTimeout),
         });
     }
 

@@ -30,7 +30,7 @@ public static partial class ServerFlags
             new("log-rotation-config-json", FlagKind.Text, LogRotation.DefaultJson, Heirs.All, "Log rotation: maximum size in MB, age in days and number of old files, local time, compression."),
             new("debug", FlagKind.Switch, "false", Heirs.All, "The same as --log-level=debug."),
             new("log-package-levels", FlagKind.Text, "", Heirs.All, "Log levels by etcd package.") { Notice = "ActorEtcd does not have etcd's packages." },
-            new("warning-apply-duration", FlagKind.Duration, "100ms", Heirs.All, "Log a warning when it takes longer to apply a batch of requests."),
+            .. SharedFlags.In(section),
             new("warning-unary-request-duration", FlagKind.Duration, "300ms", Heirs.All, "Log a warning when a unary request takes longer."),
         ]);
     }
@@ -62,11 +62,10 @@ public static partial class ServerFlags
             new("enable-grpc-gateway", FlagKind.Switch, "true", Heirs.All, "Serve the JSON gateway at /v3/. The built-in dashboard needs it."),
             new("enable-dashboard", FlagKind.Switch, "true", Heirs.All, "Serve the dashboard at /dashboard/."),
             new("feature-gates", FlagKind.Text, "", Heirs.All, $"Feature gates, as name=true,name=false: {FeatureGates.Help}"),
-            new("corrupt-check-time", FlagKind.Duration, "0s", Heirs.All, "Interval between comparisons of the whole store among members; 0 disables them."),
+            .. SharedFlags.In(section),
             new("compact-hash-check-time", FlagKind.Duration, "1m", Heirs.All, "Interval between comparisons of compaction hashes among members."),
             new("compaction-batch-limit", FlagKind.Signed, "0", Heirs.All, "Maximum number of revisions removed in a compaction batch.") { Notice = Slices },
             new("compaction-sleep-interval", FlagKind.Duration, "0s", Heirs.All, "Pause between two compaction batches.") { Notice = Slices },
-            new("watch-progress-notify-interval", FlagKind.Duration, "10m", Heirs.All, "Interval between progress notifications on idle watches."),
             new("bootstrap-defrag-threshold-megabytes", FlagKind.Number, "0", Heirs.All, "Free space in MB above which the database is defragmented at start.") { Notice = "space is reclaimed while the server runs." },
             new("downgrade-check-time", FlagKind.Duration, "5s", Heirs.All, "Interval between checks of the downgrade status.") { Notice = "members notify each other of a completed downgrade." },
             new("v2-deprecation", FlagKind.Choice, "write-only", Heirs.All, "Deprecation phase of the v2 store.") { Choices = ["not-yet", "write-only", "write-only-drop-data", "gone"], Notice = "the v2 API is not retired here." },

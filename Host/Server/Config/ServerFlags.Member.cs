@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Host.Server.Config;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
@@ -20,31 +21,17 @@ public static partial class ServerFlags
             {
                 Keys = ["wal-directory"],
             },
-            new("snapshot-count", FlagKind.Number, "10000", Heirs.All, "Number of applied entries between two checkpoints; up to a quarter fewer with three or more voters."),
-            new("snapshot-catchup-entries", FlagKind.Number, "5000", Heirs.All, "Number of log entries to keep before a checkpoint for slow followers.")
-            {
-                Keys = ["raft.catch-up-entries"],
-            },
-            new("max-snapshots", FlagKind.Number, "5", Heirs.All, "Maximum number of checkpoints to keep; 0 is unlimited."),
+            .. SharedFlags.In(section),
             new("max-wals", FlagKind.Number, "5", Heirs.All, "Maximum number of log files to keep.") { Notice = "the log is kept from the last checkpoint on." },
-            new("heartbeat-interval", FlagKind.Number, "100", Heirs.All, "Heartbeat interval in milliseconds."),
-            new("election-timeout", FlagKind.Number, "1000", Heirs.All, "Election timeout in milliseconds."),
-            new("initial-election-tick-advance", FlagKind.Switch, "true", Heirs.All, "Skip part of the first election timeout when a member starts."),
             new("listen-peer-urls", FlagKind.Urls, "http://localhost:2380", Heirs.SameMember, "URLs to listen on for peer traffic."),
             new("listen-client-urls", FlagKind.Urls, "http://localhost:2379", Heirs.SameMember, "URLs to listen on for client traffic, gRPC and HTTP.")
             {
                 Keys = ["client-urls"],
             },
             new("listen-client-http-urls", FlagKind.UrlsOrNone, "", Heirs.All, "URLs to listen on for HTTP only; --listen-client-urls then serves gRPC only."),
-            new("quota-backend-bytes", FlagKind.Signed, "0", Heirs.All, "Limit in bytes of the keys and their history, above which puts are refused; 0 means 2 GiB.")
-            {
-                Keys = ["quota-bytes"],
-            },
             new("backend-bbolt-freelist-type", FlagKind.Text, "map", Heirs.All, "Type of bbolt's free list.") { Notice = Bbolt },
             new("backend-batch-interval", FlagKind.Duration, "0s", Heirs.All, "Maximum time between two bbolt commits.") { Notice = Bbolt },
             new("backend-batch-limit", FlagKind.Signed, "0", Heirs.All, "Maximum number of operations between two bbolt commits.") { Notice = Bbolt },
-            new("max-txn-ops", FlagKind.Number, "128", Heirs.All, "Maximum number of operations in a transaction."),
-            new("max-request-bytes", FlagKind.Number, "1572864", Heirs.All, "Maximum size of a client request in bytes."),
             new("max-concurrent-streams", FlagKind.Number, "4294967295", Heirs.All, "Maximum number of concurrent streams per client connection."),
             new("max-client-connections", FlagKind.Number, "0", Heirs.All, "Maximum number of client connections; 0 derives it from the memory and open-file limits."),
             new("max-client-streams", FlagKind.Number, "0", Heirs.All, "Maximum number of calls in progress, over all connections; 0 derives it from the memory limit."),
@@ -73,11 +60,7 @@ public static partial class ServerFlags
             new("initial-cluster-state", FlagKind.Choice, "new", Heirs.SameMember, "'new' to bootstrap a cluster, 'existing' to join one.") { Choices = ["new", "existing"] },
             new("initial-cluster-token", FlagKind.Text, "etcd-cluster", Heirs.AllButStandby, "Token that makes the ids of this cluster unique."),
             new("advertise-client-urls", FlagKind.Urls, "http://localhost:2379", Heirs.SameMember, "Client URLs of this member to advertise to clients."),
-            new("strict-reconfig-check", FlagKind.Switch, "true", Heirs.All, "Refuse membership changes that would lose the quorum."),
-            new("max-learners", FlagKind.Signed, "1", Heirs.All, "Maximum number of learners in the cluster."),
-            new("auto-promote-learners", FlagKind.Switch, "false", Heirs.All, "While this member is the leader, promote learners that have stayed caught up. Set it on every member."),
-            new("pre-vote", FlagKind.Switch, "true", Heirs.All, "Run a pre-vote before each election, so that a member that returns does not disrupt the leader."),
-            new("leader-priority", FlagKind.Signed, "0", Heirs.SameMember, "Of equally healthy voters, the one with the highest priority leads. 0 is the lowest."),
+            .. SharedFlags.In(section),
             new("auto-compaction-mode", FlagKind.Text, "periodic", Heirs.All, "Meaning of the retention: 'periodic' (time) or 'revision' (number of revisions).")
             {
                 Choices = ["periodic", "revision"],

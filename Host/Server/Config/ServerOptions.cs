@@ -6,6 +6,7 @@ using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Backup;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Config;
@@ -67,36 +68,95 @@ public sealed record ServerOptions
     /// <summary>Settings that have no effect in a member with these options.</summary>
     internal IReadOnlyList<string> Warnings => IneffectiveFlags.WarningsFor(this);
 
-    public bool StrictReconfigurationCheck { get; init; } = true;
+    /// <summary>The settings that an embedded node has too. Only the released ones need a property here.</summary>
+    internal SettingValues Values { get; init; } = SettingValues.Default;
 
-    public int LearnersMax { get; init; } = 1;
+    public bool StrictReconfigurationCheck
+    {
+        get => Values.Get(SettingTable.StrictReconfigurationCheck);
+        init => Values = Values.With(SettingTable.StrictReconfigurationCheck, value);
+    }
+
+    public int LearnersMax
+    {
+        get => Values.Get(SettingTable.LearnersMax);
+        init => Values = Values.With(SettingTable.LearnersMax, value);
+    }
 
     /// <summary>Whether the leader promotes learners that have stayed caught up.</summary>
-    public bool AutoPromoteLearners { get; init; }
+    public bool AutoPromoteLearners
+    {
+        get => Values.Get(SettingTable.AutoPromoteLearners);
+        init => Values = Values.With(SettingTable.AutoPromoteLearners, value);
+    }
 
-    public required TimeSpan HeartbeatInterval { get; init; }
+    public TimeSpan HeartbeatInterval
+    {
+        get => Values.Get(SettingTable.HeartbeatInterval);
+        init => Values = Values.With(SettingTable.HeartbeatInterval, value);
+    }
 
-    public required TimeSpan ElectionTimeout { get; init; }
+    public TimeSpan ElectionTimeout
+    {
+        get => Values.Get(SettingTable.ElectionTimeout);
+        init => Values = Values.With(SettingTable.ElectionTimeout, value);
+    }
 
-    public bool ShortFirstElection { get; init; } = true;
+    public bool ShortFirstElection
+    {
+        get => Values.Get(SettingTable.ShortFirstElection);
+        init => Values = Values.With(SettingTable.ShortFirstElection, value);
+    }
 
-    public bool PreVote { get; init; } = true;
+    public bool PreVote
+    {
+        get => Values.Get(SettingTable.PreVote);
+        init => Values = Values.With(SettingTable.PreVote, value);
+    }
 
     /// <summary>Of equally healthy voters, the one with the highest priority leads.</summary>
-    public int LeaderPriority { get; init; }
+    public int LeaderPriority
+    {
+        get => Values.Get(SettingTable.LeaderPriority);
+        init => Values = Values.With(SettingTable.LeaderPriority, value);
+    }
 
     /// <summary>Checkpoint manifests that are kept.</summary>
-    public int SnapshotsMax { get; init; } = 5;
+    public int SnapshotsMax
+    {
+        get => Values.Get(SettingTable.SnapshotsMax);
+        init => Values = Values.With(SettingTable.SnapshotsMax, value);
+    }
 
-    public required long SnapshotCount { get; init; }
+    public long SnapshotCount
+    {
+        get => Values.Get(SettingTable.SnapshotCount);
+        init => Values = Values.With(SettingTable.SnapshotCount, value);
+    }
 
-    public int CatchUpEntries { get; init; } = 5_000;
+    public int CatchUpEntries
+    {
+        get => Values.Get(SettingTable.CatchUpEntries);
+        init => Values = Values.With(SettingTable.CatchUpEntries, value);
+    }
 
-    public required long QuotaBytes { get; init; }
+    public long QuotaBytes
+    {
+        get => Values.Get(SettingTable.QuotaBytes);
+        init => Values = Values.With(SettingTable.QuotaBytes, value);
+    }
 
-    public required int TxnOpsMax { get; init; }
+    public int TxnOpsMax
+    {
+        get => Values.Get(SettingTable.TxnOpsMax);
+        init => Values = Values.With(SettingTable.TxnOpsMax, value);
+    }
 
-    public required int RequestBytesMax { get; init; }
+    public int RequestBytesMax
+    {
+        get => Values.Get(SettingTable.RequestBytesMax);
+        init => Values = Values.With(SettingTable.RequestBytesMax, value);
+    }
 
     public uint ConcurrentStreamsMax { get; init; } = uint.MaxValue;
 
@@ -105,7 +165,7 @@ public sealed record ServerOptions
 
     public TimeSpan KeepAliveMinTime { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Infinite: the server does not ping.</summary>
+    /// <summary>The idle time before the server pings a client; infinite if it never does.</summary>
     public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromHours(2);
 
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
@@ -138,7 +198,11 @@ public sealed record ServerOptions
     public TimeSpan WarningRequestDuration { get; init; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>Batches that take longer to apply are logged.</summary>
-    public TimeSpan WarningApplyDuration { get; init; } = TimeSpan.FromMilliseconds(100);
+    public TimeSpan WarningApplyDuration
+    {
+        get => Values.Get(SettingTable.WarningApplyDuration);
+        init => Values = Values.With(SettingTable.WarningApplyDuration, value);
+    }
 
     /// <summary>The settings of --feature-gates.</summary>
     internal FeatureGates Features { get; init; } = FeatureGates.Default;
@@ -159,7 +223,11 @@ public sealed record ServerOptions
 
     internal AutoCompaction AutoCompaction { get; init; } = AutoCompaction.Off;
 
-    public TimeSpan WatchProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan WatchProgressInterval
+    {
+        get => Values.Get(SettingTable.WatchProgressInterval);
+        init => Values = Values.With(SettingTable.WatchProgressInterval, value);
+    }
 
     /// <summary>How https client URLs are served; null without a certificate.</summary>
     internal TlsFiles? ClientTls { get; init; }

@@ -17,11 +17,7 @@ namespace ActorEtcd.Host.Config;
 public static class ServerOptionsReader
 {
     // The default, used when the flag is 0.
-    private const long SnapshotCountDefault = Member.Runtime.MemberSettings.SnapshotCountDefault;
-    private const int CatchUpEntriesDefault = 5_000;
-    private const long QuotaBytesDefault = 2L * 1024 * 1024 * 1024;
     private static readonly TimeSpan WarningRequestDefault = TimeSpan.FromMilliseconds(300);
-    private static readonly TimeSpan WatchProgressDefault = TimeSpan.FromMinutes(10);
 
     private const long ElectionTimeoutMillisecondsMax = 50_000;
 
@@ -33,9 +29,7 @@ public static class ServerOptionsReader
         var log = LogFlags.Read(flags);
         var discovery = DiscoveryOptions.Read(flags);
         var proxy = ProxyOptions.Read(flags);
-        var heartbeat = flags.Number("heartbeat-interval");
-        var election = flags.Number("election-timeout");
-        CheckTimes(heartbeat, election);
+        CheckTimes(flags.Number("heartbeat-interval"), flags.Number("election-timeout"));
         var mayBeProxy = proxy.IsOn || discovery is { Url: not null, FallsBackToProxy: true };
         if (!mayBeProxy && flags.File is null && flags.IsGiven("listen-client-urls") && !flags.IsGiven("advertise-client-urls"))
         {
@@ -46,7 +40,6 @@ public static class ServerOptionsReader
         var cluster = flags.Text("initial-cluster") is { Length: > 0 } given
             ? given
             : string.Join(',', advertisePeerUrls.Select(url => $"{name}={url}"));
-        var quota = flags.Number("quota-backend-bytes", min: long.MinValue);
         var protocol = TlsProtocol.Parse(flags.Text("tls-min-version"), flags.Text("tls-max-version"), flags.Text("cipher-suites"));
         var clientTls = ClientTlsOf(flags, protocol);
         var clientAutoTls = clientTls is null && flags.Switch("auto-tls");
@@ -75,20 +68,7 @@ public static class ServerOptionsReader
             ForceNewCluster = flags.Switch("force-new-cluster"),
             UnsafeNoFsync = flags.Switch("unsafe-no-fsync"),
             PeerSourceAddress = gates.IsEnabled(FeatureGates.SetMemberLocalAddr) ? SourceAddressOf(advertisePeerUrls) : null,
-            StrictReconfigurationCheck = flags.Switch("strict-reconfig-check"),
-            LearnersMax = (int)flags.Number("max-learners", min: 0, max: int.MaxValue),
-            AutoPromoteLearners = flags.Switch("auto-promote-learners"),
-            HeartbeatInterval = TimeSpan.FromMilliseconds(heartbeat),
-            ElectionTimeout = TimeSpan.FromMilliseconds(election),
-            ShortFirstElection = flags.Switch("initial-election-tick-advance"),
-            PreVote = flags.Switch("pre-vote"),
-            LeaderPriority = (int)flags.Number("leader-priority", min: 0, max: int.MaxValue),
-            SnapshotsMax = flags.Number("max-snapshots", max: int.MaxValue) is > 0 and var kept ? (int)kept : int.MaxValue,
-            SnapshotCount = flags.Number("snapshot-count") is > 0 and var count ? count : SnapshotCountDefault,
-            CatchUpEntries = flags.Number("snapshot-catchup-entries", max: int.MaxValue) is > 0 and var entries ? (int)entries : CatchUpEntriesDefault,
-            QuotaBytes = quota == 0 ? QuotaBytesDefault : quota < 0 ? long.MaxValue / 2 : quota,
-            TxnOpsMax = (int)flags.Number("max-txn-ops", max: int.MaxValue),
-            RequestBytesMax = (int)flags.Number("max-request-bytes", max: int.MaxValue / 2),
+            Values = SharedFlags.Read(flags),
             ConcurrentStreamsMax = flags.Number("max-concurrent-streams", max: uint.MaxValue) is > 0 and var streams ? (uint)streams : uint.MaxValue,
             ClientLimits = new ActorEtcd.Host.Server.Net.Budgets.ClientLimits(
                 Connections: flags.Number("max-client-connections", max: int.MaxValue),
@@ -107,7 +87,6 @@ public static class ServerOptionsReader
             EnablePprof = flags.Switch("enable-pprof"),
             ExtensiveMetrics = flags.Text("metrics") == "extensive",
             WarningRequestDuration = flags.Duration("warning-unary-request-duration") is { Ticks: > 0 } slow ? slow : WarningRequestDefault,
-            WarningApplyDuration = flags.Duration("warning-apply-duration"),
             Features = gates,
             Corruption = CorruptionOptions.Read(flags, gates),
             Discovery = discovery,
@@ -115,7 +94,6 @@ public static class ServerOptionsReader
             Tracing = TracingFlags.Read(flags),
             Hocon = HoconFile.Read(flags.TextOrNull("hocon-file")),
             AutoCompaction = AutoCompaction.Parse(flags.Text("auto-compaction-mode"), flags.Text("auto-compaction-retention")),
-            WatchProgressInterval = flags.Duration("watch-progress-notify-interval") is { Ticks: > 0 } progress ? progress : WatchProgressDefault,
             ClientTls = clientTls is null ? null : clientTls with { Revocations = revocations },
             ClientAutoTls = clientAutoTls,
             PeerTls = peerTls is null ? null : peerTls with { Revocations = revocations },

@@ -77,26 +77,22 @@ internal static class SimNodeSettings
             IsEmbedded = false,
             PeerListeners = [],
             AdvertiseClientUrls = [],
-            HeartbeatInterval = SimMember.Heartbeat,
-            ElectionTimeout = SimMember.ElectionTimeout,
-            ShortFirstElection = true,
-            PreVote = run.PreVote,
-            LeaderPriority = run.Has(SimFeatures.Priorities) ? member.Number % 3 : 0,
-            StrictReconfigurationCheck = run.StrictReconfigurationCheck,
-            LearnersMax = 2,
-            AutoPromoteLearners = false,
-            SnapshotCount = run.SnapshotCount,
-            SnapshotsMax = 5,
-            CatchUpEntries = run.CatchUpEntries,
-            QuotaBytes = run.QuotaBytes,
-            TxnOpsMax = 128,
-            RequestBytesMax = 1 << 20,
+            Values = SettingValues.Default
+                .With(SettingTable.HeartbeatInterval, SimMember.Heartbeat)
+                .With(SettingTable.ElectionTimeout, SimMember.ElectionTimeout)
+                .With(SettingTable.PreVote, run.PreVote)
+                .With(SettingTable.LeaderPriority, run.Has(SimFeatures.Priorities) ? member.Number % 3 : 0)
+                .With(SettingTable.StrictReconfigurationCheck, run.StrictReconfigurationCheck)
+                .With(SettingTable.LearnersMax, 2)
+                .With(SettingTable.SnapshotCount, run.SnapshotCount)
+                .With(SettingTable.QuotaBytes, run.QuotaBytes)
+                .With(SettingTable.RequestBytesMax, 1 << 20)
+                .With(SettingTable.WatchProgressInterval, Timeout)
+                .With(SettingTable.WarningApplyDuration, Timeout),
 
             // Not near the quota: that compaction runs on the thread pool.
             AutoCompaction = new(run.Retention, null),
             HashCheck = new(),
-            WatchProgressInterval = Timeout,
-            WarningApplyDuration = Timeout,
             Backup = null,
             Standby = null,
             Arbiter = null,
