@@ -24,6 +24,23 @@ internal static class Elections
         ArmTimer(s, fx);
     }
 
+    /// <summary>
+    /// A late tick means that this member was starved, not that the leader was silent. A grace period lets queued
+    /// heartbeats arrive first. Each timer gets only one, so that a member that is always late still campaigns.
+    /// </summary>
+    public static bool TryBeginGrace(RaftState s, List<RaftEffect> fx)
+    {
+        var isLate = s.Now - (s.ElectionTimerAt ?? s.Now) > s.Settings.HeartbeatInterval;
+        if (!isLate || s.IsElectionTimerInGrace || s.Leader.IsNone)
+        {
+            return false;
+        }
+
+        s.IsElectionTimerInGrace = true;
+        fx.Add(new RaftEffect.ArmElectionTimer(s.Settings.Grace));
+        return true;
+    }
+
     public static bool MayCampaign(RaftState s)
     {
         // A member whose disk hangs keeps receiving entries into memory, so its log looks current and wins pre-votes.
@@ -318,6 +335,7 @@ internal static class Elections
         if (s.ElectionTimerAt is null || s.ElectionTimerAt > at)
         {
             s.ElectionTimerAt = at > s.Now ? at : s.Now;
+            s.IsElectionTimerInGrace = false;
             fx.Add(new RaftEffect.ArmElectionTimer(s.ElectionTimerAt.Value - s.Now));
         }
     }

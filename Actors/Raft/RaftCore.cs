@@ -49,7 +49,16 @@ internal static class RaftCore
         Finish(s, fx);
     }
 
-    /// <summary>The election timer fired; it may be early, because hearing a leader does not re-arm it.</summary>
+    /// <summary>After <see cref="RaftEffect.ArmElectionTimer"/>.</summary>
+    public static void ElectionTick(RaftState s, List<RaftEffect> fx)
+    {
+        if (!Elections.TryBeginGrace(s, fx))
+        {
+            ElectionTimeout(s, fx);
+        }
+    }
+
+    /// <summary>A tick that gets no grace. It may be early, because hearing a leader does not re-arm it.</summary>
     public static void ElectionTimeout(RaftState s, List<RaftEffect> fx)
     {
         var lateness = s.Now - (s.ElectionTimerAt ?? s.Now);
@@ -195,10 +204,24 @@ internal static class RaftCore
         Finish(s, fx);
     }
 
+    /// <summary>A message of a member that the applied member list names as removed.</summary>
+    public static void ReceiveFromRemoved(RaftState s, PeerMessage message, List<RaftEffect> fx)
+    {
+        if (RemovedPeers.Admit(s, message, fx) is { } admitted)
+        {
+            Receive(s, admitted, fx);
+        }
+    }
+
     public static void Propose(RaftState s, ImmutableArray<ReadOnlyMemory<byte>> payloads, List<RaftEffect> fx, bool isReserved = false)
     {
-        Proposing.Propose(s, payloads, isReserved, fx);
-        Finish(s, fx);
+        for (var first = 0; first < payloads.Length;)
+        {
+            var batch = ProposalBatches.From(first, payloads, s.Settings.AppendBytesMax);
+            Proposing.Propose(s, batch, isReserved, fx);
+            Finish(s, fx);
+            first += batch.Length;
+        }
     }
 
     public static void ProposeConfigurationChange(RaftState s, ReadOnlyMemory<byte> change, List<RaftEffect> fx)

@@ -29,7 +29,7 @@ internal abstract record RaftEffect
 
     public sealed record Apply(ImmutableArray<LogEntry> Entries, long CommitIndex) : RaftEffect;
 
-    /// <summary>Wake the core with an election timeout after the delay; replaces an earlier request.</summary>
+    /// <summary>Call <see cref="RaftCore.ElectionTick"/> after the delay; replaces an earlier request.</summary>
     public sealed record ArmElectionTimer(TimeSpan Delay) : RaftEffect;
 
     /// <summary>Begin to wake the core once per heartbeat interval.</summary>
@@ -106,6 +106,9 @@ internal abstract record RaftEffect
     {
         public bool Leads { get; init; }
     }
+
+    /// <summary>A message was dropped because its sender was removed; see <see cref="RemovedPeers"/>.</summary>
+    public sealed record RemovedPeerIgnored(MemberId Peer) : RaftEffect;
 
     /// <summary>The recovery proceeds although a quorum has gone back to older copies.</summary>
     public sealed record RecoveryFromCopies : RaftEffect;

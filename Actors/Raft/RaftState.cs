@@ -102,6 +102,9 @@ internal sealed class RaftState
     /// <summary>When the armed election timer fires; null when none is armed.</summary>
     public TimeSpan? ElectionTimerAt { get; internal set; }
 
+    /// <summary>The timer has fired late, and runs again for <see cref="RaftSettings.Grace"/>.</summary>
+    public bool IsElectionTimerInGrace { get; internal set; }
+
     /// <summary>The randomized election timeout, drawn at each role change.</summary>
     public TimeSpan RandomizedTimeout { get; internal set; }
 

@@ -122,6 +122,9 @@ internal sealed partial class RaftActor
             case RaftEffect.CallArbiter e:
                 CallArbiter(e.Call);
                 break;
+            case RaftEffect.RemovedPeerIgnored e:
+                LogRemoved(e.Peer);
+                break;
             case RaftEffect.Ignore e:
                 LogIgnored(e);
                 break;

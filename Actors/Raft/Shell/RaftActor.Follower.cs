@@ -20,8 +20,8 @@ internal sealed partial class RaftActor
     {
         switch (e.FsmEvent)
         {
-            case ElectionTick tick:
-                return OnElectionTick(tick);
+            case ElectionTick:
+                return OnElectionTick();
             case Propose m:
                 return Propose(m);
             case TransferLeadership m:

@@ -33,8 +33,8 @@ internal sealed partial class RaftActor
                 return Transfer(m);
             case ProposeConfigurationChange m:
                 return ChangeConfiguration(m);
-            case ElectionTick tick:
-                return OnElectionTick(tick);
+            case ElectionTick:
+                return OnElectionTick();
             default:
                 return Common(e);
         }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorEtcd.Apply;
 using ActorEtcd.Checkpoints;
 using ActorEtcd.Dispatch;
@@ -218,22 +217,13 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
 
     private State<RaftRole, RaftState> OnPeer(PeerMessage message)
     {
-        // A removed leader's refusals, commit hints and transfer of leadership are still valid.
-        var isResponse = message is PeerMessage.ForwardedProposalsRefused or PeerMessage.ReadIndexDenied or PeerMessage.EntryCommitted;
+        var state = StateAtNow();
         if (_peers.IsRemoved(message.From))
         {
-            var isTransfer = message is PeerMessage.TimeoutNow && message.Term == StateData.Term;
-            if (!isResponse && !isTransfer)
-            {
-                LogRemoved(message.From);
-                return Stay();
-            }
-
-            // After --force-new-cluster on an older copy, removed members remember a later incarnation.
-            message = message with { Stamp = null };
+            RaftCore.ReceiveFromRemoved(state, message, _effects);
+            return ExecuteEffects();
         }
 
-        var state = StateAtNow();
         if (message is PeerMessage.HeartbeatReply reply && reply.Term == state.Term)
         {
             _status.RoundTripMeasured?.Invoke(reply.From, state.Now - TimeSpan.FromTicks(reply.SentAtTicks));
@@ -243,21 +233,9 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         return ExecuteEffects();
     }
 
-    /// <summary>
-    /// A late tick means that this member was starved, not that the leader was silent. A grace period lets queued heartbeats arrive
-    /// first.
-    /// </summary>
-    private State<RaftRole, RaftState> OnElectionTick(ElectionTick tick)
+    private State<RaftRole, RaftState> OnElectionTick()
     {
-        var state = StateAtNow();
-        var isLate = state.Now - state.ElectionTimerAt > _settings.HeartbeatInterval;
-        if (isLate && !tick.IsAfterGrace && !state.Leader.IsNone)
-        {
-            Timers.StartSingleTimer(ElectionTimer, ElectionTick.AfterGrace, _settings.Grace);
-            return Stay();
-        }
-
-        RaftCore.ElectionTimeout(state, _effects);
+        RaftCore.ElectionTick(StateAtNow(), _effects);
         return ExecuteEffects();
     }
 
@@ -273,21 +251,7 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
     private State<RaftRole, RaftState> Propose(Propose propose)
     {
         (_proposer, _lastProposal) = (Sender, propose.Number);
-        var state = StateAtNow();
-        var payloads = propose.Payloads;
-        var (first, bytes) = (0, 0L);
-        for (var i = 0; i < payloads.Length; i++)
-        {
-            bytes += payloads[i].Length + LogEntry.OverheadBytes;
-
-            // Proposals that were queued during an election arrive as one batch, which may exceed the peer message size.
-            if (bytes >= _settings.AppendBytesMax || i == payloads.Length - 1)
-            {
-                RaftCore.Propose(state, payloads.Slice(first, i + 1 - first), _effects, propose.IsReserved);
-                (first, bytes) = (i + 1, 0);
-            }
-        }
-
+        RaftCore.Propose(StateAtNow(), propose.Payloads, _effects, propose.IsReserved);
         return ExecuteEffects();
     }
 
@@ -427,10 +391,9 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         public static readonly FlushTick Instance = new();
     }
 
-    private sealed record ElectionTick(bool IsAfterGrace) : INodeMessage
+    private sealed class ElectionTick : INodeMessage
     {
-        public static readonly ElectionTick Instance = new(IsAfterGrace: false);
-        public static readonly ElectionTick AfterGrace = new(IsAfterGrace: true);
+        public static readonly ElectionTick Instance = new();
     }
 
     private sealed class NoticeTick : INodeMessage

@@ -163,9 +163,14 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
     public void Receive(PeerMessage message)
     {
-        // The actor drops nearly all messages of a removed member, and the stamps of the rest. Here the core gets them,
-        // which brings planted bugs to light, except the two kinds that would make it stop an intact member.
         var isSenderRemoved = !IsFork && world.Members[(int)message.From.Value - 1].RemovedAt <= _applied;
+        if (isSenderRemoved && !world.Settings.IsUnguarded)
+        {
+            Step((s, fx) => RaftCore.ReceiveFromRemoved(s, message, fx));
+            return;
+        }
+
+        // The weaker filter drops only the two kinds of message that would make the core stop an intact member.
         var seemsOtherHistory = Terms.IsOfLeader(message) && _group.IsSoleVoter(Id);
         var knowsOtherDirectory = message.Stamp?.Receiver is { } launch && _state?.Incarnations?.Table is { } table
             && !table.Continues(launch) && launch.DirectoryId != table.Own.DirectoryId;
@@ -425,7 +430,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
     {
         if (timer == _electionTimer)
         {
-            Step(RaftCore.ElectionTimeout);
+            Step(world.Settings.IsUnguarded ? RaftCore.ElectionTimeout : RaftCore.ElectionTick);
         }
     }
 

@@ -66,6 +66,12 @@ public sealed record RaftSimSettings
     /// <summary>What is broken on purpose, to see that the invariants notice.</summary>
     public RaftSimBug Bug { get; init; }
 
+    /// <summary>
+    /// Whether the core gets most of the messages that <see cref="RemovedPeers"/> would drop, and a late tick gets no
+    /// grace. That brings planted bugs to light, and shows that safety rests on neither rule.
+    /// </summary>
+    public bool IsUnguarded => Bug != RaftSimBug.None || Seed % 4 != 0;
+
     /// <summary>The same with changes of the group among the faults, more of them at a time.</summary>
     public static RaftSimSettings RandomWithChanges(int seed) => Random(seed) with
     {
