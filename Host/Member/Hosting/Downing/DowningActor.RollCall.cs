@@ -75,7 +75,10 @@ internal sealed partial class DowningActor
                 NameOf(member),
                 _records.MemberOf(NameOf(member)) ?? MemberId.None,
                 state.Unreachable.Contains(member),
-                _records.ReportOf(NameOf(member), call)))];
+                _records.ReportOf(NameOf(member), call))
+            {
+                IsLeaving = member.Status == MemberStatus.Leaving,
+            })];
 
         // A quarantine makes a member unreachable for good, whatever the failure detectors say.
         var hasAllReports = members.Count == state.Members.Count

@@ -6,6 +6,9 @@ namespace ActorEtcd.Host.Member.Hosting.Downing;
 /// <param name="Report">Null if it did not respond to the roll call.</param>
 internal sealed record DowningCandidate(string Name, MemberId Member, bool IsUnreachable, InstanceReport? Report)
 {
+    /// <summary>Whether it is stopping cleanly, which Akka does not finish while any member is unreachable.</summary>
+    public bool IsLeaving { get; init; }
+
     public bool Suspects(DowningCandidate other) => Report?.Unreachable.Contains(other.Name) == true;
 
     public bool IsCutFrom(DowningCandidate other) => Suspects(other) || other.Suspects(this);

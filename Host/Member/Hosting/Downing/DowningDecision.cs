@@ -18,9 +18,12 @@ internal static class DowningDecision
         List<DowningCandidate> responding = [.. instances.Where(static one => one.Report is not null)];
         List<DowningCandidate> lost = [.. instances.Except(responding)
             .Where(one => one.IsUnreachable || responding.Exists(other => other.Suspects(one)))];
-        var voting = responding.FindAll(IsVoter);
+
+        // A voter that is leaving stops whatever is decided, so the quorum must hold without it.
+        var voting = responding.FindAll(one => IsVoter(one) && !one.IsLeaving);
         List<DowningCandidate> others = [.. responding.Except(voting)
-            .OrderBy(one => responding.Count(one.IsCutFrom))];
+            .OrderBy(static one => one.IsLeaving)
+            .ThenBy(one => responding.Count(one.IsCutFrom))];
         List<MemberId> outside = [.. voters.Except(instances.Select(static one => one.Member))
             .Where(id => voting.Count == 0 || voting.Exists(voter => voter.Report!.Peers.Contains(id)))];
 

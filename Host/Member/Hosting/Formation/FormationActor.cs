@@ -176,6 +176,14 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
                 when _warnings.IsDue(holder.Name, nameof(InstanceStage.Waiting)):
                 _log.Info("this instance forms no Akka cluster, but waits to join that of {0}", holder.Name);
                 break;
+            case FormationStep.Write { Rival: null, Silent: { } silent, Entry.Waited: > 1 and var waited }
+                when _warnings.IsDue(nameof(FormationStep.Write.Silent), string.Empty):
+                _log.Info(
+                    "this instance forms an Akka cluster in {0:0} s, unless {1} responds; if that is gone, delete {2}",
+                    (settings.Patience - (waited * StepPause)).TotalSeconds,
+                    silent.Name,
+                    silent.Key);
+                break;
         }
 
         Join();
@@ -195,7 +203,7 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
         }
 
         var self = _cluster.SelfAddress;
-        var listed = _decision.Related.Select(static entry => Address.TryParse(entry.Address, out var at) ? at : null);
+        var listed = _decision.Responding.Select(static one => Address.TryParse(one.Address, out var at) ? at : null);
         var others = settings.SeedNodes.Union(listed.OfType<Address>()).Where(address => address != self);
         Address[] contacts = [.. _decision.HasClaimed ? others.Prepend(self) : others];
         if (contacts.Except(_contacts).Any() || contacts.Contains(self) != _contacts.Contains(self))

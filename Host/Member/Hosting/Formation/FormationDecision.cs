@@ -15,6 +15,9 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
     /// <summary>Time for both clusters to respond, and for an instance that was downed to learn that.</summary>
     private const int ResponsesToYield = 3;
 
+    /// <summary>However long its predecessors have waited, an instance gives the others this many steps.</summary>
+    private const int StepsAfterRestart = 5;
+
     /// <summary>Responses count only while they follow each other within this time.</summary>
     public static readonly TimeSpan ResponseGapMax = TimeSpan.FromSeconds(10);
 
@@ -22,14 +25,19 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
 
     public bool HasClaimed { get; private set; }
 
+    /// <summary>Only these are safe to join: a dead instance's address may be another deployment's now.</summary>
+    public IEnumerable<InstanceEntry> Responding
+        => _observed.Values.Where(static one => one.Responses > 0).Select(static one => one.Entry);
+
     /// <summary>The instances that belong in the same cluster as this one, at the last step.</summary>
-    public IEnumerable<InstanceEntry> Related => _observed.Values.Select(static one => one.Entry);
+    private IEnumerable<InstanceEntry> Related => _observed.Values.Select(static one => one.Entry);
 
     /// <summary>Call it about once a second, and only once the previous step has ended.</summary>
     public FormationStep? Next(InstanceView self, IEnumerable<InstanceEntry> entries, TimeSpan now)
     {
-        _observed = entries.Where(entry => entry.Seeds.Overlaps(self.Entry.Seeds))
-            .ToDictionary(static entry => entry.Key, entry => Observe(entry, now));
+        List<InstanceEntry> related = [.. entries.Where(entry => entry.Seeds.Overlaps(self.Entry.Seeds))];
+        var waiters = related.FindAll(one => one.Waited > 0 && one.Name != self.Entry.Name);
+        _observed = related.ToDictionary(static entry => entry.Key, entry => Observe(entry, waiters, now));
         var own = Related.FirstOrDefault(entry => entry.Name == self.Entry.Name);
         List<Observed> strangers = [.. _observed.Values
             .Where(one => one.Entry.Key != self.Entry.Key && !self.Members.Contains(one.Entry.Name))];
@@ -71,9 +79,14 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
 
     private bool IsGone(Observed instance) => instance.SilentSteps >= patience;
 
+    // The last voter of a clean stop has no quorum to delete its entry, and may return at another address.
+    private bool HasSuccessor(InstanceEntry entry) => !entry.Voter.IsNone
+        && Related.Any(other => other.Voter == entry.Voter && other.ModRevision > entry.ModRevision);
+
     private FormationStep? TryToForm(InstanceEntry self, List<Observed> strangers)
     {
-        var holders = strangers.FindAll(one => one.Entry.Stage != InstanceStage.Waiting && !IsGone(one));
+        var holders = strangers.FindAll(
+            one => one.Entry.Stage != InstanceStage.Waiting && !IsGone(one) && !HasSuccessor(one.Entry));
         if (holders.Count == 0)
         {
             return HasClaimed ? null : new FormationStep.Claim(self with { Stage = InstanceStage.Forming });
@@ -81,14 +94,18 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
 
         HasClaimed = false;
         var responding = holders.Find(static one => one is { SilentSteps: 0, Responses: > 0 });
-        return new FormationStep.Write(self, responding?.Entry);
+        var latest = holders.MinBy(static one => one.SilentSteps)!;
+        return new FormationStep.Write(self with { Waited = latest.SilentSteps }, responding?.Entry, latest.Entry);
     }
 
-    private Observed Observe(InstanceEntry entry, TimeSpan now)
+    private Observed Observe(InstanceEntry entry, List<InstanceEntry> waiters, TimeSpan now)
     {
         if (_observed.GetValueOrDefault(entry.Key) is not { } before || before.Entry.Name != entry.Name)
         {
-            return new Observed(entry, HeardAt: now, Responses: 0, SilentSteps: 0);
+            // Otherwise a start-up probe that is shorter than the patience would restart the first seed node for good.
+            var waited = waiters.Where(one => one.ModRevision > entry.ModRevision)
+                .Select(one => Math.Min(one.Waited, patience - StepsAfterRestart)).Append(0).Max();
+            return new Observed(entry, HeardAt: now, Responses: 0, SilentSteps: waited);
         }
 
         var responses = now - before.HeardAt <= ResponseGapMax ? before.Responses : 0;

@@ -4,7 +4,9 @@ namespace ActorEtcd.Host.Member.Hosting.Formation;
 internal abstract record FormationStep
 {
     /// <param name="Rival">A responding instance that this one waits to join, or cannot yield to.</param>
-    public sealed record Write(InstanceEntry Entry, InstanceEntry? Rival = null) : FormationStep;
+    /// <param name="Silent">Otherwise, an instance that may still run, and keeps this one from forming.</param>
+    public sealed record Write(InstanceEntry Entry, InstanceEntry? Rival = null, InstanceEntry? Silent = null)
+        : FormationStep;
 
     /// <summary>Writes unless any entry has changed. The instance may then form a cluster.</summary>
     public sealed record Claim(InstanceEntry Entry) : FormationStep;

@@ -22,6 +22,9 @@ internal sealed record InstanceEntry(string Key, string Name, ImmutableHashSet<s
     /// <summary>Its node in the store; none for a client or a learner.</summary>
     public MemberId Voter { get; init; }
 
+    /// <summary>For how many steps it has waited for silent instances. Its successor continues from there.</summary>
+    public int Waited { get; init; }
+
     public long CreateRevision { get; init; }
 
     public long ModRevision { get; init; }
@@ -36,11 +39,14 @@ internal sealed record InstanceEntry(string Key, string Name, ImmutableHashSet<s
         {
             Address = One("address"),
             Oldest = [.. fields["oldest"]],
-            Size = int.TryParse(One("size"), CultureInfo.InvariantCulture, out var size) ? size : 0,
+            Size = Number("size"),
+            Waited = Number("waited"),
             Voter = InstanceReport.MemberOf(One("voter")),
         };
 
         string One(string field) => fields[field].FirstOrDefault("");
+
+        int Number(string field) => int.TryParse(One(field), CultureInfo.InvariantCulture, out var number) ? number : 0;
     }
 
     public string ToText() => string.Join('\n', (string[])
@@ -49,6 +55,7 @@ internal sealed record InstanceEntry(string Key, string Name, ImmutableHashSet<s
         $"stage {Stage}",
         $"address {Address}",
         string.Create(CultureInfo.InvariantCulture, $"size {Size}"),
+        string.Create(CultureInfo.InvariantCulture, $"waited {Waited}"),
         $"voter {Voter}",
         .. Seeds.Select(static seed => $"seed {seed}"),
         .. Oldest.Select(static member => $"oldest {member}"),

@@ -43,6 +43,24 @@ public sealed class DowningDecisionSpec
         Assert.Equal(["client"], VictimsOf([1, 2, 3], Instance("client", 0, ["a"]), Instance("a", 1, [], 2, 3)));
     }
 
+    [Theory]
+    [InlineData(3, 3)]
+    [InlineData(5, 3)]
+    [InlineData(4, 4)]
+    public void Decision_beside_a_voter_that_is_leaving_downs_no_voter_that_the_rest_need(int size, int voters)
+    {
+        var networks = (
+            from broken in Enumerable.Range(0, 1 << (size * (size - 1) / 2))
+            from leaving in Enumerable.Range(0, voters)
+            select new Network(size, voters, Absent: 0, broken, StoreBroken: 0, Leader: 0, leaving)).ToList();
+
+        Assert.Contains(networks, static network => network.Decide() is [_, ..]);
+        Assert.All(networks, static network => Assert.True(
+            network.Decide() is not { } victims
+            || network.HasQuorum(
+                [.. network.All.Where(one => one != network.Leaving && !victims.Contains($"{one}"))])));
+    }
+
     [Fact]
     public void Ends_that_report_too_late_are_not_both_downed() => Assert.Null(VictimsOf(
         [1, 2, 3], Silent("a", 1), Silent("b", 2), Instance("c", 3, [], 1, 2)));
@@ -113,7 +131,8 @@ public sealed class DowningDecisionSpec
     private static List<string>? VictimsOf(ulong[] voters, params DowningCandidate[] instances)
         => DowningDecision.VictimsOf(instances, voters.Select(IdOf).ToHashSet())?.ConvertAll(static one => one.Name);
 
-    private sealed record Network(int Size, int Voters, int Absent, int Broken, int StoreBroken, int Leader)
+    private sealed record Network(
+        int Size, int Voters, int Absent, int Broken, int StoreBroken, int Leader, int? Leaving = null)
     {
         public int[] All => [.. Enumerable.Range(0, Size)];
 
@@ -149,7 +168,10 @@ public sealed class DowningDecisionSpec
                 IsLeader = one == Leader,
             };
             var id = one < Voters ? IdOf((ulong)one + 1) : MemberId.None;
-            return new DowningCandidate($"{one}", id, cut.Length > 0, ReachesStore(one) ? report : null);
+            return new DowningCandidate($"{one}", id, cut.Length > 0, ReachesStore(one) ? report : null)
+            {
+                IsLeaving = one == Leaving,
+            };
         }
     }
 }

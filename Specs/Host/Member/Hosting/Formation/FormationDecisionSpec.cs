@@ -30,6 +30,51 @@ public sealed class FormationDecisionSpec
             => decision.Next(self, [own, other with { ModRevision = 10 + second }], TimeSpan.FromSeconds(second));
     }
 
+    [Fact]
+    public void Address_of_an_instance_is_offered_only_once_that_has_responded()
+    {
+        var (decision, other) = (new FormationDecision(true, patience: 20), Voter("other", 1));
+        var view = new InstanceView(Waiting("own"), []);
+
+        decision.Next(view, [other], TimeSpan.Zero);
+        decision.Next(view, [other], TimeSpan.FromSeconds(1));
+        Assert.Empty(decision.Responding);
+
+        decision.Next(view, [other with { ModRevision = 2 }], TimeSpan.FromSeconds(2));
+        Assert.Equal("other", Assert.Single(decision.Responding).Name);
+    }
+
+    [Fact]
+    public void First_seed_node_that_is_restarted_within_its_patience_forms_a_cluster_in_the_end()
+    {
+        List<InstanceEntry> entries = [Voter("gone", 1)];
+        var (revision, claimedAt) = (0, default(int?));
+        for (var start = 1; start <= 5 && claimedAt is null; start++)
+        {
+            var decision = new FormationDecision(true, patience: 20);
+            for (var second = 0; second < 8 && claimedAt is null; second++)
+            {
+                var step = decision.Next(new(Waiting($"own{start}"), []), entries, TimeSpan.FromSeconds(second));
+                claimedAt = step is FormationStep.Claim ? start : null;
+                var written = InstanceEntry.Parse("own", (step as FormationStep.Write)?.Entry.ToText() ?? "");
+                entries = [entries[0], written with { ModRevision = ++revision }];
+            }
+        }
+
+        Assert.Equal(3, claimedAt);
+    }
+
+    [Fact]
+    public void Entry_of_a_voter_that_has_returned_at_another_address_is_not_waited_for()
+    {
+        var returned = Waiting("returned") with { Voter = new MemberId(1), ModRevision = 5 };
+        var step = new FormationDecision(true, patience: 20)
+            .Next(new(Waiting("own"), []), [Voter("stopped", 1), returned], TimeSpan.Zero);
+        Assert.IsType<FormationStep.Claim>(step);
+    }
+
+    private static InstanceEntry Waiting(string name) => new(name, name, ["seed"], InstanceStage.Waiting);
+
     private static InstanceEntry Voter(string name, uint id) => new(name, name, ["seed"], InstanceStage.Up)
     {
         Oldest = [name],
