@@ -22,6 +22,7 @@ using ActorEtcd.Host.Server.Observability.Telemetry;
 using ActorEtcd.Host.Server.Observability.Usage;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
+using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Journal;
 using ActorEtcd.Persistence.Serialization;
 using Akka.Actor;
@@ -140,6 +141,10 @@ internal sealed class ClientSurface : IClientSurface
             "actor_etcd_auth_file_unapplied",
             "Whether this member's auth file or a password is unusable or not in force: 1 or 0.",
             () => _declared is { IsUnapplied: true } ? 1 : 0);
+        _registry.GaugeOf(
+            "actor_etcd_disk_free_bytes",
+            "Free space on the volume of the data directory, or -1 if that is unknown.",
+            () => Preallocation.FreeBytes(_options.DataDirectory) ?? -1);
         QuotaMetrics.Register(_registry, node);
         StandbyMetrics.Register(_registry, standby);
         _unsent = new UnsentMessages((ExtendedActorSystem)_system, node, _peers);

@@ -16,6 +16,8 @@ internal static class ConditionFindings
     private const string CannotServe = "docs/operating/sick-members.md#a-member-that-cannot-serve";
     private const string CheckPeers = $"Check its peers and the network between them: {CannotServe}";
 
+    private const long FreeBytesMin = 1 << 20;
+
     /// <summary>The threshold of the alert.</summary>
     private const double SlowFsyncSeconds = 0.25;
 
@@ -59,8 +61,11 @@ internal static class ConditionFindings
     public static bool HasFullDisk(MemberReport member)
         => member.Value("actor_etcd_disk_full") == 1 || member.Reports("no space left on its disk");
 
+    // A quiet member writes into preallocated files, and notices a full volume only when it needs the next one.
     private static string? FullDisk(ClusterReport cluster, MemberReport member)
-        => HasFullDisk(member) ? "it rejects puts, because its volume has no space left" : null;
+        => HasFullDisk(member) ? "it rejects puts, because its volume has no space left"
+            : member.Value("actor_etcd_disk_free_bytes") is >= 0 and < FreeBytesMin ? "it has under 1 MiB free"
+            : null;
 
     private static string? SlowFsyncs(ClusterReport cluster, MemberReport member)
     {

@@ -6,7 +6,8 @@ namespace ActorEtcd.Host.Server.Diagnosis;
 internal static class LinkFindings
 {
     private const string CheckNetwork =
-        "Check the network and the firewall between the peer URLs in 'etcdctl member list'.";
+        "Look for certificate errors in the log, and check the network and the firewall between the peer URLs in "
+        + "'etcdctl member list'.";
     private const string RoundTrips = "etcd_network_peer_round_trip_time_seconds_bucket";
 
     // Bounds of buckets, in seconds. TCP repeats a lost packet after 200 ms at the earliest.
@@ -15,8 +16,12 @@ internal static class LinkFindings
     private const string Any = "+Inf";
 
     private const int SlowTripsMin = 3;
+    private const int LateTripsMin = 2;
     private const double SlowShareMin = 0.4;
     private const double FastShareMin = 0.1;
+
+    /// <summary>How many times as many slow heartbeats a lossy link has had as the leader's best one.</summary>
+    private const int LossyFactor = 5;
 
     public static IEnumerable<Finding> Of(ClusterReport cluster) => Broken(cluster.Responding).Concat(Delayed(cluster));
 
@@ -61,25 +66,39 @@ internal static class LinkFindings
             yield break;
         }
 
-        foreach (var peer in cluster.Responding.Where(peer => peer != leader && !IsDown(leader, peer)))
+        MemberReport[] peers = [.. cluster.Responding.Where(peer => peer != leader && !IsDown(leader, peer))];
+        foreach (var peer in peers)
         {
-            var trips = Within(now, Any) - Within(before, Any);
-            var slow = trips - (Within(now, Slow) - Within(before, Slow));
+            var (trips, slow, late) = (Recent(peer, Any), RecentOver(peer, Slow), RecentOver(peer, Fast));
+            var isSlow = slow >= SlowTripsMin && slow >= SlowShareMin * trips;
+
+            // Lost packets delay fewer heartbeats, as a busy leader does too. But that delays those to all peers.
+            var isLossy = late >= LateTripsMin && peers.Any(other => Recent(other, Any) > 0
+                && RecentOver(other, Fast) == 0
+                && Over(now, peer, Slow) >= LossyFactor * (1 + Over(now, other, Slow)));
 
             // A link that has never been fast is merely long.
-            var wasFast = Within(now, Fast) >= FastShareMin * Within(now, Any);
-            if (wasFast && slow >= SlowTripsMin && slow >= SlowShareMin * trips)
+            var wasFast = Within(now, peer, Fast) >= FastShareMin * Within(now, peer, Any);
+            if (wasFast && (isSlow || isLossy))
             {
+                var (count, bound) = isSlow ? (slow, 200) : (late, 50);
                 yield return new(
                     Cause.SlowLink,
                     [peer, leader],
                     $"The link between {leader.Name} and {peer.Name} is slow.",
-                    $"{(long)slow} of the last {(long)trips} heartbeats took over 200 ms",
+                    $"{(long)count} of the last {(long)trips} heartbeats took over {bound} ms",
                     "Look for packet loss or a lack of CPU: docs/operating/sick-members.md#find-the-cause");
             }
-
-            double Within(MetricSet metrics, string bound) => metrics.Of(RoundTrips)
-                .FirstOrDefault(series => series.Label("To") == peer.HexId && series.Label("le") == bound)?.Value ?? 0;
         }
+
+        double Recent(MemberReport peer, string bound) => Within(now, peer, bound) - Within(before, peer, bound);
+
+        double RecentOver(MemberReport peer, string bound) => Recent(peer, Any) - Recent(peer, bound);
     }
+
+    private static double Over(MetricSet metrics, MemberReport peer, string bound)
+        => Within(metrics, peer, Any) - Within(metrics, peer, bound);
+
+    private static double Within(MetricSet metrics, MemberReport peer, string bound) => metrics.Of(RoundTrips)
+        .FirstOrDefault(series => series.Label("To") == peer.HexId && series.Label("le") == bound)?.Value ?? 0;
 }

@@ -88,9 +88,8 @@ internal static class QuorumFindings
                 "Change nothing before you have asked all members: docs/reference/diagnose.md#what-it-asks");
         }
 
-        // Only a refused connection shows that a member does not run.
-        MemberReport[] unseen = [.. cluster.Voters.Where(
-            static voter => !voter.Responds && !voter.Error.Contains("refused", StringComparison.Ordinal))];
+        // Even a refused connection may come from a firewall.
+        MemberReport[] unseen = [.. cluster.Voters.Where(static voter => !voter.Responds)];
         var caution = unseen.Length >= enough
             ? $"First run this command beside {Names(unseen)}, which may serve behind a broken network. "
             : "";

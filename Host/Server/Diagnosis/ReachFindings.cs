@@ -63,7 +63,8 @@ internal static class ReachFindings
                 [member],
                 summary,
                 $"it was added at {string.Join(',', member.Listed.PeerURLs)}, and has not joined yet",
-                "Start it with --initial-cluster-state existing, or remove it: docs/operating/cluster.md#add-a-member");
+                $"Start it with --initial-cluster-state existing{(cluster.HasQuorum ? ", or remove it" : "")}: "
+                    + "docs/operating/cluster.md#add-a-member");
         }
 
         // Peers without a quorum may be the ones that are cut off.

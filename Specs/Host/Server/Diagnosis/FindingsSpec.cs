@@ -18,7 +18,7 @@ public sealed partial class FindingsSpec
     private const string Misses = "actor_etcd_peer_link_down{peer=";
     private const string PairIs = "actor_etcd_pair_reason{reason=";
     private const string Expiry = "actor_etcd_certificate_expiry_timestamp_seconds{flag=";
-    private const string Trips = "etcd_network_peer_round_trip_time_seconds_bucket{To=\"3\",le=";
+    private const string Trips = "etcd_network_peer_round_trip_time_seconds_bucket";
     private const string Backup = "123: actor_etcd_backup_enabled 1";
     private const string Standby = "123: actor_etcd_standby_active 1";
     private const string Protected = $"12: {PairIs}\"record_open\"}} 1";
@@ -51,6 +51,9 @@ public sealed partial class FindingsSpec
             "cut_off 3, no_leader 3, no_tolerance"),
         ["one link, one way"] = (3, [$"3: {Misses}\"2\"}} 1"], "link_down 23"),
         ["link that was fast"] = (3, ["1: trips 90 91 100"], "slow_link 31"),
+        ["lossy link"] = (3, ["1: trips 96 105 110", "1: other trips 100 100 100"], "slow_link 31"),
+        ["few late round trips"] = (3, ["1: trips 96 99 100", "1: other trips 100 100 100"], ""),
+        ["busy leader"] = (3, ["1: trips 96 105 110", "1: other trips 96 100 100"], ""),
         ["long link"] = (3, ["1: trips 0 1 100"], ""),
         ["one slow round trip"] = (3, ["1: trips 99 99 100"], ""),
         ["slow disk"] = (3, [$"2: {Sick}\"slow_disk\"}} 1"], "slow_disk 2"),
@@ -64,6 +67,8 @@ public sealed partial class FindingsSpec
             [$"23: {Sick}\"stalled_disk\"}} 1", "1: actor_etcd_writes_stalled 1"],
             "stalled_disk 2, stalled_disk 3, writes_stalled"),
         ["full disk"] = (3, ["2: actor_etcd_disk_full 1"], "full_disk 2"),
+        ["full disk of a quiet member"] = (3, ["2: actor_etcd_disk_free_bytes 0"], "full_disk 2"),
+        ["volume of unknown size"] = (3, ["2: actor_etcd_disk_free_bytes -1"], ""),
         ["two full disks"] = (3, ["23: actor_etcd_disk_full 1"], "full_disk 2, full_disk 3, no_disk_space"),
         ["log recovery"] =
             (3, ["3: problem is recovering its log", "3: behind"], "recovering 3, lagging 3, no_tolerance"),
@@ -265,13 +270,16 @@ public sealed partial class FindingsSpec
     }
 
     /// <summary>
-    /// "trips A B C" are the round trips to m3 within 51 ms, within 205 ms, and all. The last ten are new.
+    /// "trips A B C" are the round trips to m3 within 51 ms, within 205 ms, and all. Those after the 90th are new.
+    /// "other trips" are those to m2.
     /// </summary>
     private static IEnumerable<string> RoundTrips(string[] changes, bool isEarlier) =>
         from change in changes
-        where change.StartsWith("trips ", StringComparison.Ordinal)
-        from bucket in change.Split(' ').Skip(1).Select(int.Parse).Zip(["0.0512", "0.2048", "+Inf"])
-        select $"{Trips}\"{bucket.Second}\"}} {(isEarlier ? Math.Min(bucket.First, 90) : bucket.First)}";
+        where change.Contains("trips ", StringComparison.Ordinal)
+        let peer = change.StartsWith("other ", StringComparison.Ordinal) ? 2 : 3
+        from bucket in change.Split(' ').TakeLast(3).Select(int.Parse).Zip(["0.0512", "0.2048", "+Inf"])
+        let count = isEarlier ? Math.Min(bucket.First, 90) : bucket.First
+        select $"{Trips}{{To=\"{peer}\",le=\"{bucket.Second}\"}} {count}";
 
     [GeneratedRegex("\"((?:actor_)?etcd_\\w+?)(?:_bucket|_count|_sum)?\"")]
     private static partial Regex Metric();

@@ -47,12 +47,12 @@ public sealed class MemberRosterSpec
         => Assert.Equal(expected, CausesOf(endpoints));
 
     [Theory]
-    [InlineData("timeout", true)]
-    [InlineData("refused", false)]
-    public void Voters_that_time_out_may_serve_behind_a_broken_network(string error, bool mayServe)
+    [InlineData("timeout")]
+    [InlineData("refused")]
+    public void Voters_that_do_not_respond_may_serve_behind_a_broken_network(string error)
     {
         var next = FindingsOf($"1 123 0 isolated, 2 {error}, 3 {error}").All[^1].Next;
-        Assert.Equal(mayServe, next.StartsWith("First run this command beside m2 and m3", StringComparison.Ordinal));
+        Assert.StartsWith("First run this command beside m2 and m3", next, StringComparison.Ordinal);
     }
 
     [Theory]
