@@ -369,6 +369,15 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdCertificateExpired", alertstate="firing"})
         eval_time: 2m
         exp_samples: [{labels: '{flag="cert-file", job="etcd-bad", severity="critical"}', value: 1}]
+  - name: ActorEtcdAuthFileUnapplied
+    interval: 1m
+    input_series:
+      - {series: 'actor_etcd_auth_file_unapplied{job="etcd-bad"}', values: '1x20'}
+      - {series: 'actor_etcd_auth_file_unapplied{job="etcd-good"}', values: '0x10 1x10'}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="ActorEtcdAuthFileUnapplied", alertstate="firing"})
+        eval_time: 16m
+        exp_samples: [{labels: '{job="etcd-bad", severity="warning"}', value: 1}]
   - name: ActorEtcdStandbyBehind
     interval: 1m
     input_series:

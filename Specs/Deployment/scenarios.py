@@ -328,6 +328,9 @@ def secured(release):
 
     refuses('in one upgrade', release.apply, replicas=5, auth={**release.values['auth'], 'rootPasswordSecret': 'new'})
 
+    release.create_secret('long', {'password': 'x' * 73})
+    refuses('at most 72 bytes', release.apply, auth={**release.values['auth'], 'rootPasswordSecret': 'long'})
+
     def replace_pod_with(text):
         release.api.call('PATCH', f'{release.node.path}/secrets/db-root', {'stringData': {'password': text}})
         release.replace_pod(2)

@@ -307,6 +307,7 @@ declared() {
       step "$runbook" 1
     fi
     paste_commands
+    [[ $runbook != Recover* ]] || grep "replaced this host's .*root.txt" output
     grep -x old hosts/127.10.0.1/etc/root.txt
     has_newer_users 127.10.0.{1,2,3}
     page=continuous-backup retry step 'Set up' 3

@@ -234,6 +234,7 @@ internal sealed class HostInstall(
 
     private void WriteSettings(string kept)
     {
+        List<string> replaced = [];
         foreach (var (name, content) in bundle.Settings)
         {
             var path = Path.Combine(settingsDirectory, name);
@@ -241,6 +242,7 @@ internal sealed class HostInstall(
             if (File.Exists(path) && File.ReadAllBytes(path) is var former && !former.SequenceEqual(content))
             {
                 Write(Path.Combine(settingsDirectory, kept, name), former);
+                replaced.Add(name);
             }
 
             Write(path, content);
@@ -250,6 +252,13 @@ internal sealed class HostInstall(
         {
             progress.Warn($"the new settings lack or change this host's {string.Join(", ", gone)}; "
                 + $"the previous ones are in {Path.Combine(settingsDirectory, kept)}");
+        }
+
+        replaced.RemoveAll(static name => Path.GetExtension(name) is ".conf" or ".pem");
+        if (replaced.Count > 0 && _settings["ETCD_AUTH_FILE"] is not null)
+        {
+            progress.Warn($"replaced this host's {string.Join(", ", replaced)}, which differed; if it had newer users "
+                + $"or passwords, copy them back from {Path.Combine(settingsDirectory, kept)}");
         }
 
         void Write(string path, byte[] content)

@@ -254,6 +254,13 @@ groups:
         annotations:
           summary: A certificate in --{{ $labels.flag }} of {{ $labels.instance }} has expired.
           description: New connections fail. Renew it, and replace the file.
+      - alert: ActorEtcdAuthFileUnapplied
+        expr: actor_etcd_auth_file_unapplied{job=~".*etcd.*"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The auth file or a password of {{ $labels.instance }} is unusable or not in force.
+          description: Access may differ from what you declared. The member's log names the cause.
 
   - name: actor-etcd-standby
     rules:

@@ -28,6 +28,8 @@ a pod test guesses.
 {{- $versions := list -}}
 {{- range include "actor-etcd.passwordSecrets" . | fromJsonArray -}}
   {{- $secret := lookup "v1" "Secret" $.Release.Namespace . -}}
+  {{- $password := dig "data" "password" "" $secret | b64dec | trimPrefix "\ufeff" | trim -}}
+  {{- if gt (len $password) 72 }}{{ fail (printf "the password in the Secret %s must have at most 72 bytes" .) }}{{ end -}}
   {{- $versions = append $versions (dig "metadata" "resourceVersion" "" $secret) -}}
 {{- end -}}
 actor-etcd/auth-file: {{ include "actor-etcd.authFile" . | toJson }}
