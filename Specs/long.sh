@@ -5,6 +5,8 @@
 #
 #   specs        every spec at full length: all variations, new seeds, longer chaos runs, and coverage-guided fuzzing
 #   soak         three members under churn and faults for an hour, or for SOAK_SECONDS; nothing may keep growing
+#   machines     short chaos runs on 100 drawn machines, or on MACHINES; a CPU quota needs root
+#   races        chaos runs whose threads pause at handovers, and planted races
 #   trimmed      the application API's contract in a trimmed application, and in a NativeAOT one
 #   aspire       the Aspire integration and its sample, from the built packages
 #   model        the model of recovery and membership, within larger bounds
@@ -33,8 +35,28 @@ set -uo pipefail
 export ACTOR_ETCD_SPECS_LONG=1
 source "$(dirname "$0")/build.sh"
 
-# The part 'matrix' runs the one spec that needs its script.
-part_specs() { with_program && "$root/test.sh" --filter 'FullyQualifiedName!~Cells_of_the_command' "$@"; }
+# The parts 'matrix', 'machines' and 'races' run the specs that are left out here.
+part_specs() {
+  local filter='FullyQualifiedName!~Cells_of_the_command&FullyQualifiedName!~on_drawn_machines'
+  with_program && "$root/test.sh" --filter "$filter&FullyQualifiedName!~Chaos.Races." "$@"
+}
+
+# Runs the specs of a filter, and then prints their log of runs, which can also be followed meanwhile.
+logged() {
+  local log=$root/.cache/$1.log filter=$2 status=0
+  shift 2
+  rm -f "$log"
+  echo "each run adds a line to $log"
+  "$root/test.sh" --filter "FullyQualifiedName~$filter" "$@" || status=$?
+  cat "$log"
+  return "$status"
+}
+
+part_machines() {
+  with_program && ACTOR_ETCD_SPECS_CHAOS_MACHINES=${MACHINES:-100} logged machines on_drawn_machines "$@"
+}
+
+part_races() { logged races Chaos.Races. "$@"; }
 part_soak() { with_program && "$root/Specs/Benchmarks/soak.py" --ours "$ACTOR_ETCD_BINARY" --seconds "${SOAK_SECONDS:-3600}"; }
 part_aspire() { with_program && "$root/Specs/Aspire/run.sh" "$ACTOR_ETCD_BINARY"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
@@ -91,8 +113,8 @@ part_disk-errors() {
     ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 }
 
-all=(specs soak trimmed aspire model mutation deployment guest kubelet buckets tenants isolation large
-  applications matrix pair kubeadm installer arm64 portable format site disk-errors)
+all=(specs soak machines races trimmed aspire model mutation deployment guest kubelet buckets tenants isolation
+  large applications matrix pair kubeadm installer arm64 portable format site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
   if ! declare -F "part_$1" >/dev/null; then

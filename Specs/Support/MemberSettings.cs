@@ -36,6 +36,9 @@ internal sealed record MemberSettings
     /// <summary>Chooses the ActorEtcd executable at each start; null selects the one under test.</summary>
     public Func<string?> Binary { get; init; } = static () => null;
 
+    /// <summary>The words of a command that becomes the server, whose own command line follows them.</summary>
+    public IReadOnlyList<string> Launcher { get; init; } = [];
+
     public string Token { get; init; } = "specs";
 
     public IReadOnlyList<string> ExtraArguments { get; init; } = [];

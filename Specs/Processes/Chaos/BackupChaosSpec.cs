@@ -3,6 +3,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Host.Tools.Restore;
 using ActorEtcd.Specs.Processes.Chaos.Faults;
+using ActorEtcd.Specs.Processes.Chaos.Machines;
 using ActorEtcd.Specs.Processes.Persistence.Bbolt;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
@@ -28,9 +29,11 @@ public sealed class BackupChaosSpec(ITestOutputHelper output) : IDisposable
     [LongInlineData("0")]
     public async Task Backup_of_a_cluster_under_faults_verifies_and_restores_to_the_same_state(string retention)
     {
+        int seed = SpecEnvironment.Seed ?? 34;
         var settings = new ChaosSettings
         {
-            Seed = SpecEnvironment.Seed ?? 34,
+            Seed = seed,
+            Machine = ChaosMachine.Draw(seed).Mild(),
             Length = TimeSpan.FromSeconds(SpecEnvironment.Length(brief: 4, full: 30)),
             MemberArguments = ["--backup-url", Url, "--backup-retention", retention],
             MemberFaults =

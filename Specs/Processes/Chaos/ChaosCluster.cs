@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Processes.Chaos.Faults;
+using ActorEtcd.Specs.Processes.Chaos.Machines;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
 
@@ -33,12 +35,15 @@ internal sealed class ChaosCluster : IAsyncDisposable
     private readonly ChaosTls? _tls;
     private readonly List<MemberProcess> _gone = [];
     private readonly List<DiskFaults> _goneDisks = [];
+    private readonly List<CpuQuota> _quotas = [];
+    private readonly ImmutableDictionary<string, string> _variables;
     private volatile ImmutableList<MemberProcess> _guests = [];
     private int _made;
 
     private ChaosCluster(ChaosSettings settings)
     {
         _settings = settings;
+        _variables = settings.MemberVariables.AddRange(settings.Machine?.Variables() ?? []);
         _members = new MemberProcess[settings.Members];
         _disks = new DiskFaults?[settings.Members];
         _clientPorts = new TcpProxy[settings.Members];
@@ -72,6 +77,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         try
         {
             await cluster.StartAllAsync();
+            settings.Machine?.CheckOpenSslOf(cluster.Members[0]);
             return cluster;
         }
         catch (Exception failure)
@@ -81,6 +87,16 @@ internal sealed class ChaosCluster : IAsyncDisposable
             throw new InvalidOperationException($"cluster did not start: {failure.Message}\n{logs}", failure);
         }
     }
+
+    /// <summary>Connects past the proxy of the member's client port.</summary>
+    public static Task<EtcdChannel> ConnectDirectlyAsync(MemberProcess member, TimeSpan within, CancellationToken stop)
+        => EtcdChannel.ConnectAsync(
+            "127.0.0.1", member.Settings.ListenClientPort, within, member.Settings.ClientTls, stop);
+
+    /// <summary>A line of any present or former member that matches the pattern, or null.</summary>
+    public string? Logged(string pattern) => _members.Concat(_guests).Concat(_gone)
+        .SelectMany(static member => member.Log.Split('\n'))
+        .FirstOrDefault(line => Regex.IsMatch(line, pattern));
 
     public DiskFaults? DiskOf(int place) => _disks[place];
 
@@ -179,7 +195,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             PeerPort = FreePorts.Next(),
             ListenClientPort = 0,
             ListenPeerPort = 0,
-            Environment = ImmutableDictionary<string, string>.Empty,
+            Environment = _variables,
         });
         _guests = _guests.Add(clone);
         return clone;
@@ -247,6 +263,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             await member.DisposeAsync();
         }
 
+        _quotas.ForEach(static quota => quota.Dispose());
         Links.Dispose();
         _tls?.Dispose();
         foreach (TcpProxy port in _clientPorts)
@@ -325,12 +342,30 @@ internal sealed class ChaosCluster : IAsyncDisposable
             ListenPeerPort = FreePorts.Next(),
             PeerScheme = _settings.PeerTls ? "https" : "http",
             InitialCluster = "",
+            Environment = _variables,
+            Launcher = MakeQuota()?.Launcher ?? [],
+            Binary = () => _settings.Program,
             ClientTls = _settings.ClientTls ? _tls!.Options : null,
             TenantTls = ClientTls?.TenantOptions,
-            ExtraArguments = [.. Arguments(), .. _settings.PeerTls ? _tls!.PeerArguments : [], .. _settings.ClientTls ? _tls!.ClientArguments : []],
+            ExtraArguments =
+            [
+                .. _settings.Machine?.Arguments ?? [], .. Arguments(), .. _settings.PeerTls ? _tls!.PeerArguments : [],
+                .. _settings.ClientTls ? _tls!.ClientArguments : [],
+            ],
         };
         Links.Listen(name, peerPort, settings.ListenPeerPort);
         return settings;
+    }
+
+    private CpuQuota? MakeQuota()
+    {
+        if (_settings.Machine?.Millicores is not { } millicores)
+        {
+            return null;
+        }
+
+        _quotas.Add(new CpuQuota(millicores));
+        return _quotas[^1];
     }
 
     private void Put(int place, MemberSettings settings)
@@ -340,7 +375,9 @@ internal sealed class ChaosCluster : IAsyncDisposable
         _disks[place] = hasDisk ? new DiskFaults(_dir.Path, settings.Name, settings.DataDir) : null;
         _members[place] = MemberProcess.Of(
             SpecEnvironment.ServerUnderTest,
-            _disks[place] is { } disk ? settings with { Environment = disk.Environment } : settings);
+            _disks[place] is { } disk
+                ? settings with { Environment = _variables.AddRange(disk.Environment) }
+                : settings);
     }
 
     /// <summary>Little log is kept behind a checkpoint; etcd 3.4 does not know all of it.</summary>

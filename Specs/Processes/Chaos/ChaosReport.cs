@@ -21,6 +21,9 @@ internal sealed class ChaosReport(ChaosSettings settings, ChaosLog log)
 
     public int Resumptions { get; set; }
 
+    /// <summary>The light client's longest wait, if the run had one.</summary>
+    public TimeSpan? LightWait { get; set; }
+
     public string Summary()
     {
         var text = new StringBuilder();
@@ -41,6 +44,11 @@ internal sealed class ChaosReport(ChaosSettings settings, ChaosLog log)
         text.AppendLine(CultureInfo.InvariantCulture, $"watches: {Events} events each, resumed {Resumptions} times; locks held {holds} times");
         text.AppendLine(CultureInfo.InvariantCulture, $"checked: whole store by revision; {Histories} histories of {HistoryCalls} calls by search, {Undecided} undecided");
         text.AppendLine(CultureInfo.InvariantCulture, $"longest time without an acknowledged write: {log.WorstUnavailability().TotalSeconds:F1} s");
+        if (LightWait is { } wait)
+        {
+            text.AppendLine(CultureInfo.InvariantCulture, $"light client: served within {wait.TotalSeconds:F1} s");
+        }
+
         text.AppendLine(CultureInfo.InvariantCulture, $"violations: {Violations.Count}");
         foreach (string violation in Violations.Take(ViolationsShown))
         {

@@ -3,6 +3,7 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Processes.Chaos.Faults;
+using ActorEtcd.Specs.Processes.Chaos.Machines;
 using ActorEtcd.Specs.Support;
 using Xunit;
 
@@ -22,6 +23,7 @@ internal sealed class ChaosRun(ChaosSettings settings)
     private static readonly TimeSpan SearchWithin = TimeSpan.FromSeconds(60);
 
     private readonly ChaosLog _log = new() { ReadsAreStale = settings.ReadsAreStale };
+    private RetentionJudge? _retention;
 
     public ChaosReport Report { get; private set; } = null!;
 
@@ -42,6 +44,9 @@ internal sealed class ChaosRun(ChaosSettings settings)
     /// <summary>Called when the faults are over and nothing is healed yet.</summary>
     public Func<ChaosCluster, Task>? BeforeHealing { get; init; }
 
+    /// <summary>Starts just before the light client, and runs beside it.</summary>
+    public Func<ChaosCluster, Task>? BeforeLightClient { get; init; }
+
     /// <summary>Called when the load has stopped and the healed cluster has converged. It is still running.</summary>
     public Func<ChaosCluster, Task>? AtRest { get; init; }
 
@@ -56,15 +61,18 @@ internal sealed class ChaosRun(ChaosSettings settings)
         Report = new ChaosReport(settings, _log);
         await using ChaosCluster cluster = await ChaosCluster.StartAsync(settings);
         await (BeforeLoad?.Invoke(cluster) ?? Task.CompletedTask);
+        _retention = settings.Machine?.ShortRetention is { } kept ? new RetentionJudge(cluster, _log, kept) : null;
         HistoryWatch[] watches =
         [
-            .. Enumerable.Range(0, Watches).Select(n => new HistoryWatch(cluster.Members, n, _log)),
-            .. Prefixes.Select((prefix, n) => new HistoryWatch(cluster.Members, n, _log, prefix)),
+            .. Enumerable.Range(0, Watches).Select(n => new HistoryWatch(cluster.Members, n, _log, null, _retention)),
+            .. Prefixes.Select((prefix, n) => new HistoryWatch(cluster.Members, n, _log, prefix, _retention)),
+            .. _retention?.StartRecorders() ?? [],
         ];
         try
         {
             await DriveAsync(cluster, watches);
             await ComeToRestAsync(cluster, watches);
+            await (_retention?.CheckAtRestAsync() ?? Task.CompletedTask);
             await (AtRest?.Invoke(cluster) ?? Task.CompletedTask);
         }
         catch (Exception failure) when (failure is TimeoutException or ServerExitedException or InvalidOperationException)
@@ -97,16 +105,25 @@ internal sealed class ChaosRun(ChaosSettings settings)
 
     private async Task DriveAsync(ChaosCluster cluster, HistoryWatch[] watches)
     {
+        Bursts? bursts = settings.HasBursts ? new Bursts(cluster, _log, settings) : null;
+        await (bursts is null ? Task.CompletedTask : BulkKeys.WriteAsync(cluster, _log));
+
+        // With a short retention no client compacts, so that every compaction must obey the retention.
+        long OldestNeeded() => _retention is null
+            ? Math.Min(KeepsHistoryFrom(), watches.Min(watch => watch.NextRevision))
+            : 0;
         await using var leases = new LeaseHolders(cluster.Members, _log, settings.Seed);
         await using (var locks = new LockHolders(cluster.Members, _log, settings.Seed))
         await using (var sessions = new SessionHolders(cluster.Members, cluster.ClientTls?.ForOwnClient, _log, settings.Seed))
-        await using (var load = new ChaosLoad(cluster.Members, _log, () => Math.Min(KeepsHistoryFrom(), watches.Min(watch => watch.NextRevision)), settings.Seed))
+        await using (var load = new ChaosLoad(cluster.Members, _log, OldestNeeded, settings.Seed))
         {
             await load.GoesOnForAsync(50);
             AtStart?.Invoke(cluster);
             using var over = new CancellationTokenSource(settings.Length);
             await Task.WhenAll(
                 new Nemesis(cluster, _log, settings).RunAsync(over.Token),
+                bursts?.BesideFaultsAsync(over.Token) ?? Task.CompletedTask,
+                _retention?.ObserveAsync(over.Token) ?? Task.CompletedTask,
                 BesideFaults?.Invoke(cluster, _log, over.Token) ?? Task.CompletedTask);
             await Pauses.OrStopAsync(settings.Length, over.Token);
             await (BeforeHealing?.Invoke(cluster) ?? Task.CompletedTask);
@@ -118,6 +135,14 @@ internal sealed class ChaosRun(ChaosSettings settings)
         }
 
         await leases.StopAsync();
+        if (bursts is not null)
+        {
+            // The leases run out meanwhile.
+            Task beside = BeforeLightClient?.Invoke(cluster) ?? Task.CompletedTask;
+            await Task.WhenAll(beside, bursts.BesideLightClientAsync());
+            Report.LightWait = bursts.LongestWait;
+        }
+
         await leases.AllLeasesEndAsync();
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Specs.Processes.Chaos.Faults;
+using ActorEtcd.Specs.Processes.Chaos.Machines;
 
 namespace ActorEtcd.Specs.Processes.Chaos;
 
@@ -11,6 +12,12 @@ internal sealed record ChaosSettings
     public required TimeSpan Length { get; init; }
 
     public int Members { get; init; } = 3;
+
+    /// <summary>Null for the real machine.</summary>
+    public ChaosMachine? Machine { get; init; }
+
+    /// <summary>See <see cref="Bursts"/>.</summary>
+    public bool HasBursts { get; init; }
 
     public bool PeerTls { get; init; }
 
@@ -47,10 +54,19 @@ internal sealed record ChaosSettings
     /// <summary>Further flags of every member.</summary>
     public ImmutableArray<string> MemberArguments { get; init; } = [];
 
+    /// <summary>Further environment variables of every member.</summary>
+    public ImmutableDictionary<string, string> MemberVariables { get; init; } =
+        ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>The members' executable; null for the one under test.</summary>
+    public string? Program { get; init; }
+
     /// <summary>A planted fault: see <see cref="ChaosLog.ReadsAreStale"/>.</summary>
     public bool ReadsAreStale { get; init; }
 
     public override string ToString() =>
         $"seed {Seed}, {Length.TotalSeconds:F0} s, {Members} members{(PeerTls ? ", TLS between them" : "")}"
-        + $"{(ClientTls ? ", TLS for clients" : "")}{(LogFileBytes is { } bytes ? $", log files of {bytes} bytes" : "")}";
+        + $"{(ClientTls ? ", TLS for clients" : "")}"
+        + $"{(LogFileBytes is { } bytes ? $", log files of {bytes} bytes" : "")}"
+        + (Machine is null ? "" : $"; {Machine}");
 }

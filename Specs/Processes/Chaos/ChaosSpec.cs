@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorEtcd.Specs.Processes.Chaos.Faults;
+using ActorEtcd.Specs.Processes.Chaos.Machines;
 using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
@@ -21,13 +22,13 @@ public sealed class ChaosSpec(ITestOutputHelper output)
 
     private static readonly int Seconds = SpecEnvironment.Length(brief: 4, full: 18);
 
-    private static readonly ImmutableArray<FaultKind> Kills =
+    internal static readonly ImmutableArray<FaultKind> Kills =
     [
         FaultKind.KillLeader, FaultKind.KillFollower, FaultKind.KillMajority, FaultKind.KillAll, FaultKind.PauseLeader,
         FaultKind.PauseFollower, FaultKind.PauseMajority, FaultKind.Terminate, FaultKind.MoveLeader,
     ];
 
-    private static readonly ImmutableArray<FaultKind> Disks =
+    internal static readonly ImmutableArray<FaultKind> Disks =
     [
         FaultKind.PowerLoss, FaultKind.PowerLossOfAll, FaultKind.FailedFlush, FaultKind.FullDisk, FaultKind.FullDiskOfAll,
         FaultKind.FlippedBit,
@@ -41,7 +42,7 @@ public sealed class ChaosSpec(ITestOutputHelper output)
         ? []
         : [FaultKind.WipeMember, FaultKind.RollBackMember, FaultKind.CloneMember, FaultKind.MoveBeforeUpdate, FaultKind.ForceNewCluster];
 
-    private static readonly ImmutableArray<FaultKind> Links =
+    internal static readonly ImmutableArray<FaultKind> Links =
     [
         FaultKind.IsolateLeader, FaultKind.IsolateFollower, FaultKind.LeaderDeaf, FaultKind.LeaderMute,
         FaultKind.SplitMajority, FaultKind.Bridge, FaultKind.SlowLinks, FaultKind.FlappingLink, FaultKind.DropClients,
@@ -108,6 +109,7 @@ public sealed class ChaosSpec(ITestOutputHelper output)
 
     private async Task RunAsync(ChaosSettings settings)
     {
+        settings = settings with { Machine = ChaosMachine.Draw(settings.Seed), HasBursts = SpecEnvironment.IsLong };
         output.WriteLine(settings.ToString());
         var run = new ChaosRun(settings);
         ChaosReport report = await run.RunAsync();
@@ -129,7 +131,7 @@ public sealed class ChaosSpec(ITestOutputHelper output)
 
     private static TimeSpan Length(int seconds) => TimeSpan.FromSeconds(Number("SECONDS") ?? seconds);
 
-    private static int? Number(string name) =>
+    internal static int? Number(string name) =>
         int.TryParse(
             Environment.GetEnvironmentVariable("ACTOR_ETCD_SPECS_CHAOS_" + name), NumberStyles.Integer, CultureInfo.InvariantCulture, out int number)
             ? number

@@ -1,4 +1,5 @@
 using ActorEtcd.Specs.Processes.Chaos.Faults;
+using ActorEtcd.Specs.Processes.Chaos.Machines;
 using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
@@ -71,6 +72,7 @@ public sealed class FeatureChaosSpec(ITestOutputHelper output)
         var settings = new ChaosSettings
         {
             Seed = seed,
+            Machine = ChaosMachine.Draw(seed).Mild(),
             Length = TimeSpan.FromSeconds(planted is null ? SpecEnvironment.Length(brief: 5, full: 25) : 2),
             ClientTls = features.HasFlag(ChaosFeatures.Auth),
             HasPriorities = features.HasFlag(ChaosFeatures.Priorities),

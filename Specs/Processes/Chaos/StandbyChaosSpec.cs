@@ -1,4 +1,5 @@
 using ActorEtcd.Specs.Processes.Chaos.Faults;
+using ActorEtcd.Specs.Processes.Chaos.Machines;
 using ActorEtcd.Specs.Support;
 using Xunit;
 using Xunit.Abstractions;
@@ -14,9 +15,11 @@ public sealed class StandbyChaosSpec(ITestOutputHelper output)
     [LongFact]
     public async Task Standby_with_faults_on_both_sides_has_the_history_of_its_source_and_is_promoted()
     {
+        int seed = SpecEnvironment.Seed ?? 5;
         var settings = new ChaosSettings
         {
-            Seed = SpecEnvironment.Seed ?? 5,
+            Seed = seed,
+            Machine = ChaosMachine.Draw(seed).Mild(),
             Length = TimeSpan.FromSeconds(20),
             MemberFaults = [FaultKind.KillLeader, FaultKind.KillAll, FaultKind.PauseLeader, FaultKind.MoveLeader, FaultKind.PowerLoss, FaultKind.Terminate],
             LinkFaults = [FaultKind.DropClients, FaultKind.SilentClients, FaultKind.IsolateLeader, FaultKind.SlowFlush],

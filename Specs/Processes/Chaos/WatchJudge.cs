@@ -14,6 +14,16 @@ internal sealed class WatchJudge(Action<string> violation)
 
     public void Progress(long revision) => _promised = Math.Max(_promised, revision);
 
+    /// <summary>The key's last event, unless that is a deletion.</summary>
+    public HistoryEvent? ValueOf(string key) => _newest.GetValueOrDefault(key) is { Value: not null } put ? put : null;
+
+    /// <summary>Adds an event that was compacted before this watch got it, and that another watch has judged.</summary>
+    public void Borrow(HistoryEvent change)
+    {
+        _newest[change.Key] = change;
+        _events.Add(change);
+    }
+
     /// <param name="member">The member that sent the event.</param>
     /// <param name="next">The first revision of a new response: that after the last one of the response before.</param>
     /// <param name="change">The event.</param>

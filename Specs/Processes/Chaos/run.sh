@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Fault injection against real server processes: a cluster runs under load while members are killed, paused, partitioned, wiped
 # and replaced; then the recorded history is checked. Prints a table, and the folder that keeps the history if a
-# guarantee was violated. The seed determines the faults. --tls enables mutual TLS for peers and clients.
+# guarantee was violated. The seed draws faults and machine. --tls enables mutual TLS for peers and clients.
 # A fault lasts from one election timeout up to --elections of them (100 in runs above a minute). Odd seeds use
 # small WAL files.
 #   Specs/Processes/Chaos/run.sh [--seconds N] [--seed S] [--members 3|5] [--tls] [--runs R]

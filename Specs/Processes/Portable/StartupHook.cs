@@ -1,4 +1,5 @@
 using System.Runtime.Loader;
+using ActorEtcd.Specs.Processes.Chaos.Races;
 using ActorEtcd.Specs.Processes.Host.Member.Arbiter;
 using ActorEtcd.Specs.Processes.Portable;
 
@@ -10,6 +11,12 @@ internal static class StartupHook
 {
     public static void Initialize()
     {
+        // A woven program is a server, and needs this assembly only for its pauses.
+        if (ThreadPauses.TryStart())
+        {
+            return;
+        }
+
         // The servers that specs start must not run specs.
         Environment.SetEnvironmentVariable("DOTNET_STARTUP_HOOKS", null);
         Environment.SetEnvironmentVariable("ACTOR_ETCD_BINARY", Environment.ProcessPath);

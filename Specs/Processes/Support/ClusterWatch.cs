@@ -42,6 +42,9 @@ internal abstract class ClusterWatch : IAsyncDisposable
     /// <summary>The idle timeout after which the watch fails over to the next member.</summary>
     protected virtual TimeSpan SilenceMax => Timeout.InfiniteTimeSpan;
 
+    /// <summary>False for a watch that always resumes at its first member.</summary>
+    protected virtual bool FailsOver => true;
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -58,10 +61,22 @@ internal abstract class ClusterWatch : IAsyncDisposable
         }
     }
 
+    /// <summary>Changes it from outside <see cref="Take"/>.</summary>
+    protected void Change(Action change)
+    {
+        lock (_gate)
+        {
+            change();
+        }
+    }
+
     /// <summary>Sets the revision to resume from. All earlier events must have been delivered.</summary>
     protected void GoOnFrom(long revision) => Volatile.Write(ref _nextRevision, Math.Max(_nextRevision, revision));
 
     protected abstract void Take(MemberProcess member, Event change);
+
+    protected virtual Task<EtcdChannel> ConnectAsync(MemberProcess member, TimeSpan within, CancellationToken stop)
+        => member.ConnectAsync(within, stop);
 
     /// <summary>Adds request options other than the range and start revision.</summary>
     protected virtual void Ask(WatchCreateRequest request)
@@ -95,14 +110,14 @@ internal abstract class ClusterWatch : IAsyncDisposable
                 // The idle timeout expired (for example on a paused member), or the run is over.
             }
 
-            _member++;
+            _member += FailsOver ? 1 : 0;
             Resumptions++;
         }
     }
 
     private async Task WatchOnceAsync(MemberProcess member)
     {
-        await using EtcdChannel channel = await member.ConnectAsync(ConnectWithin, _stop.Token);
+        await using EtcdChannel channel = await ConnectAsync(member, ConnectWithin, _stop.Token);
         await using EtcdStream<WatchRequest, WatchResponse> watch = channel.Duplex(EtcdMethods.Watch);
         var request = new WatchCreateRequest { Key = _key, RangeEnd = _rangeEnd, StartRevision = NextRevision };
         Ask(request);

@@ -71,6 +71,12 @@ internal abstract class MemberProcess : IAsyncDisposable
 
         Directory.CreateDirectory(Path.GetDirectoryName(Settings.DataDir)!);
         ProcessStartInfo start = Command();
+        if (Settings.Launcher is [var launcher, ..])
+        {
+            string[] words = [.. Settings.Launcher.Skip(1), start.FileName, .. start.ArgumentList];
+            start = new ProcessStartInfo(launcher, words);
+        }
+
         start.WorkingDirectory = Path.GetDirectoryName(Settings.DataDir)!;
         string[] arguments = [.. CommonArguments(), .. Settings.ExtraArguments];
         _log.Add($"--- start of {start.FileName} {string.Join(' ', start.ArgumentList.Concat(arguments))}");
