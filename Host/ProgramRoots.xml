@@ -6,12 +6,18 @@
     <type fullname="ActorEtcd.Host.Backup.BackupActor" />
     <type fullname="ActorEtcd.Host.Backup.BackupPlugin" />
   </assembly>
-  <!-- Only what every server creates at its start. Applications keep this assembly whole. -->
+  <!-- Only what a server creates. Applications keep this assembly whole. -->
   <assembly fullname="ActorEtcd.Member">
     <type fullname="ActorEtcd.Client.EtcdEvent" />
     <type fullname="ActorEtcd.Client.EtcdEventSerializer" />
     <type fullname="ActorEtcd.Client.EtcdExtension" />
     <type fullname="ActorEtcd.Client.EtcdWatchEnded" />
+    <type fullname="ActorEtcd.Host.Member.Runtime.Duties.DutiesActor" />
+    <type fullname="ActorEtcd.Host.Member.Runtime.Duties.LeavingActor" />
+    <type fullname="ActorEtcd.Host.Member.Runtime.Duties.MemoryQuotaActor" />
+    <type fullname="ActorEtcd.Host.Member.Runtime.Duties.NearQuotaActor" />
+    <type fullname="ActorEtcd.Host.Member.Runtime.Duties.PromoterActor" />
+    <type fullname="ActorEtcd.Host.Member.Runtime.Duties.PublisherActor" />
     <type fullname="ActorEtcd.Persistence.Transport.PeerTransport" />
   </assembly>
   <assembly fullname="ActorEtcd.Server">

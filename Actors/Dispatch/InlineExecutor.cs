@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Akka.Dispatch;
 
 namespace ActorEtcd.Dispatch;
@@ -52,6 +53,20 @@ internal static class InlineExecutor
     /// Redirects this thread's request completions to the callback; null restores the default. Used by the single-threaded simulator.
     /// </summary>
     internal static void CompleteBy(Action<IThreadPoolWorkItem>? owner) => (Current ??= new ThreadSlot()).Owner = owner;
+
+    /// <summary>Continues the caller on the thread pool, or through the callback of <see cref="CompleteBy"/>.</summary>
+    internal static ConfiguredTaskAwaitable YieldAsync()
+    {
+        if (Current is not { Owner: not null })
+        {
+            return Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+
+        var turn = new Pending<bool>();
+        Task later = turn.Completion.AsTask();
+        turn.TryComplete(true);
+        return later.ConfigureAwait(false);
+    }
 
     /// <summary>Runs the work next on this thread if the current turn has scheduled nothing else, otherwise on the thread pool.</summary>
     public static void Execute(IRunnable run)

@@ -1,4 +1,5 @@
 using ActorEtcd.Apply;
+using ActorEtcd.Dispatch;
 using ActorEtcd.Raft.Health;
 
 namespace ActorEtcd.Raft.Serving;
@@ -7,6 +8,7 @@ namespace ActorEtcd.Raft.Serving;
 internal sealed class ServingTracker
 {
     private readonly Lock _gate = new();
+    private readonly Pending<bool> _mayPublish = new();
     private ServingFacts _facts;
     private TaskCompletionSource _changed = NewSignal();
     private bool _isClosed;
@@ -97,6 +99,9 @@ internal sealed class ServingTracker
         }
     }
 
+    /// <summary>Completes when the member has first replayed its log and lacks no data. Await it only once.</summary>
+    public ValueTask<bool> WaitToPublishAsync() => _mayPublish.Completion;
+
     /// <summary>The entry with which this launch published the member's name is applied.</summary>
     public void Published()
     {
@@ -167,6 +172,11 @@ internal sealed class ServingTracker
             _hasServed = _hasServed || facts.State == ServingState.Serving;
             _state = facts.State;
             Signal();
+        }
+
+        if (_state is ServingState.CatchingUp or ServingState.Serving)
+        {
+            _mayPublish.TryComplete(true);
         }
     }
 

@@ -1,3 +1,4 @@
+using ActorEtcd.Dispatch;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 
@@ -26,7 +27,8 @@ internal sealed class ClusterSurvey(Func<MemberTable> members, Func<Task<string?
 
     private async Task<ClusterReadiness> RunAfterAsync(Task previous)
     {
-        await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await InlineExecutor.YieldAsync();
         lock (_gate)
         {
             (_running, _next) = (_next!, null);

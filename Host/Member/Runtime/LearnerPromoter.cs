@@ -21,15 +21,6 @@ internal sealed class LearnerPromoter(TimeSpan interval, TimeProvider time, Memb
 
     public required Func<MemberId, Task> Promote { get; init; }
 
-    public async Task RunAsync(CancellationToken stopping)
-    {
-        while (true)
-        {
-            await Task.Delay(interval, time, stopping).ConfigureAwait(false);
-            await CheckAsync(stopping).Observed().WaitAsync(stopping).ConfigureAwait(false);
-        }
-    }
-
     /// <summary>Checks all learners and promotes at most one, since Raft allows one membership change at a time.</summary>
     public async Task CheckAsync(CancellationToken stopping)
     {

@@ -6,12 +6,9 @@ using Akka.Event;
 
 namespace ActorEtcd.Host.Member.Runtime;
 
-/// <content>What a member of a pair with an arbiter adds to its readiness and to its stop.</content>
+/// <content>What a member of a pair with an arbiter adds to its start and to its stop.</content>
 internal sealed partial class MemberLaunch
 {
-    // Shorter than PeerReadinessTimeout, so that a silent arbiter does not look like a silent member.
-    private static readonly TimeSpan RecordTimeout = TimeSpan.FromSeconds(1.5);
-
     private static readonly TimeSpan ReadmitTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadmitPollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -20,36 +17,6 @@ internal sealed partial class MemberLaunch
 
     private LoneStart? LoneStartOf(ActorEtcd.Members.Member? self) =>
         self is null ? null : new(member.Settings.Startup, self, member.Settings.PeerTls, PeerUrls.Resolve);
-
-    private async Task<PairReadiness?> PairReadinessAsync()
-    {
-        if (_node is not { Pair.Current.Protection: not Protection.Off } node)
-        {
-            return null;
-        }
-
-        var status = await ReadRecordAsync(node).ConfigureAwait(false);
-
-        // A holder is about to readmit a peer that it reaches, and would then need the arbiter again.
-        return status is { IsHolder: true, Failure: { } failure } && node.Pair.HearsPeer
-            ? new(IsHolder: true, CanSparePeer: false, $"this member is alone, and cannot use the arbiter: {failure}")
-            : new(status.IsHolder, status.IsHolder || status.IsProtected, node.Pair.Describe(status));
-    }
-
-    private async Task<PairStatus> ReadRecordAsync(EtcdNode node)
-    {
-        using var limit = new CancellationTokenSource(RecordTimeout, _time);
-        try
-        {
-            return await node.Pair.RefreshAsync(limit.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            var last = node.Pair.Current;
-            var reason = last.IsHolder ? last.Reason : PairReason.ArbiterFails;
-            return last with { Reason = reason, Failure = last.Failure ?? "it does not respond in time" };
-        }
-    }
 
     /// <summary>The peer can continue after this leader's stop only if the record is open by then.</summary>
     private async Task ReadmitPeerAsync(EtcdNode node)

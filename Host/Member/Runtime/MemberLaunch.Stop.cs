@@ -5,7 +5,10 @@ using PersistenceProvider = Akka.Persistence.Persistence;
 
 namespace ActorEtcd.Host.Member.Runtime;
 
-/// <content>Stopping, in this order: leadership, client listeners, standby and backup, actors, journal, background file writes.</content>
+/// <content>
+/// Stopping, in this order: duties, leadership, client listeners, standby and backup, actors, journal, background file
+/// writes. A duty that is writing a file is awaited only at the end.
+/// </content>
 internal sealed partial class MemberLaunch
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4);
@@ -97,6 +100,11 @@ internal sealed partial class MemberLaunch
         if (surface is not null)
         {
             await surface.DisposeAsync().ConfigureAwait(false);
+        }
+
+        if (_duties is not null)
+        {
+            await StopActorAsync(() => _duties).ConfigureAwait(false);
         }
 
         if (_membersWriter is not null)

@@ -1,11 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
-using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Runtime.Duties;
 using ActorEtcd.Host.Member.Standby;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
@@ -18,21 +19,22 @@ using Akka.Event;
 namespace ActorEtcd.Host.Member.Runtime;
 
 /// <summary>
-/// One launch of a member's node: its actors, its journal and its client listeners. Once it has stopped, no part of it touches the
-/// data directory.
+/// One launch of a member's node: its actors, its duties, its journal and its client listeners. Once it has stopped,
+/// no part of it touches the data directory.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "StopAsync releases everything; a token source without a timer holds no resources.")]
-internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem system, IClientSurface? surface)
+internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem system, IClientSurface? surface) : ILaunch
 {
-    private static readonly Backoff Retry = Backoff.Constant(TimeSpan.FromSeconds(1));
-    private static readonly TimeSpan LeaveDelayMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan NameRetryInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan UpkeepInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ListenerPollInterval = TimeSpan.FromMilliseconds(250);
 
+    private readonly TimeProvider _time = TimeProvider.System;
     private readonly CancellationTokenSource _stopping = new();
     private readonly MemberBackup _backup = new(member.Settings.Backup, system, (level, message) => member.Log(level, message));
     private readonly MemberStandby _standby = new(member.Settings.Standby, (level, message) => member.Log(level, message));
+    private ReadinessCheck? _readiness;
     private IActorRef? _root;
+    private IActorRef? _duties;
     private LogPlugins? _plugins;
     private MemberStorage? _storage;
     private MembersWriter? _membersWriter;
@@ -46,8 +48,25 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
     /// <summary>Whether corruption found at the start leads to recovery. False for a launch that is itself a recovery, to avoid a loop.</summary>
     public required bool MayRecover { get; init; }
 
-    /// <summary>Null until the actors have loaded the last checkpoint. The node may not serve yet.</summary>
     public EtcdNode? Node => _node;
+
+    public ReadinessCheck Readiness => LazyInitializer.EnsureInitialized(ref _readiness, () => new(this));
+
+    MemberSettings ILaunch.Settings => member.Settings;
+
+    MemberStart ILaunch.Start => member.Start;
+
+    MemberLog ILaunch.Log => member.Log;
+
+    TimeProvider ILaunch.Time => _time;
+
+    CancellationToken ILaunch.Stopping => _stopping.Token;
+
+    void ILaunch.Fail(Exception failure) => member.Fail(this, failure);
+
+    Task<MemberReadiness> ILaunch.AskReadinessAsync(ActorEtcd.Members.Member peer, TimeSpan timeout)
+        => new RunningCluster(member.Settings.PeerTls, member.Settings.Startup.SourceAddress)
+            .AskReadinessAsync(member.Start.ClusterId, peer, timeout);
 
     /// <summary>Starts the node in the background, once the data directory has been prepared.</summary>
     public void Start(Func<CancellationToken, Task> prepare) => _running = Task.Run(async () =>
@@ -80,6 +99,7 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
     {
         var settings = Wire();
         await RetireReplacedPairsAsync(settings.Raft).ConfigureAwait(false);
+        _duties = system.ActorOf(DutiesActor.Props(this, Readiness), $"duties-{Number}");
         var started = new Pending<EtcdNode>();
         for (var tries = StopTimeout / NameRetryInterval; _root is null; tries--)
         {
@@ -117,10 +137,10 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
         var settings = NodeSettingsBuilder.Build(ofRun, start, member.Peers, _storage.Segments, config, Fail) with
         {
             Log = _plugins,
-            EarlierMemoryQuotaBytes = ReadMemoryQuota(),
+            EarlierMemoryQuotaBytes = MemoryQuotaActor.ReadSaved(start.Directory),
             MembersChanged = _membersWriter.Changed,
             OnLogRegained = () => member.Log(LogLevel.InfoLevel, "recovered the log from the other members; this member votes again"),
-            OnRemoved = () => _ = LeaveAsync(),
+            OnRemoved = () => _duties!.Tell(new DutiesActor.Leave(), ActorRefs.NoSender),
             Reachability = new PeerReachability { Changed = member.Settings.IsEmbedded ? null : LogReachability },
         };
         _storage.Connect(settings, WalServices.Get(system), member.Log, surface);
@@ -140,12 +160,14 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
 
     private async Task ServeAsync(EtcdNode node)
     {
-        var published = PublishAsync(node).Observed();
-        await (surface?.ListenAsync(node, SurveyOf(node), _backup, _standby) ?? Task.CompletedTask).ConfigureAwait(false);
+        var published = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _duties!.Tell(new DutiesActor.Publish(node, published.SetResult), ActorRefs.NoSender);
+        var listening = surface?.ListenAsync(node, Readiness.SurveyOf(node), _backup, _standby);
+        await (listening ?? Task.CompletedTask).ConfigureAwait(false);
         member.Notify(this, static host => host.OnListening());
         await node.Serving.WaitAsync(static state => state == ServingState.Serving, _stopping.Token).ConfigureAwait(false);
         await _standby.RefuseOwnDataAsync(_stopping.Token).ConfigureAwait(false);
-        Volatile.Write(ref _servingSince, _time.GetTimestamp());
+        Readiness.BeganToServe();
         if (member.Settings.IsEmbedded)
         {
             // An application has no other endpoint to try, so its first requests wait for a quorum instead of timing out.
@@ -153,11 +175,9 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
         }
 
         member.Notify(this, host => host.OnServing(node));
-        await published.ConfigureAwait(false);
-        var saving = SaveMemoryQuotaAsync(node.MemoryQuota);
-        var reporting = Task.WhenAll(ApplyUsersAsync(), ReportReadyAsync());
-        var compacting = node.Settings.AutoCompaction.CompactsNearQuota ? CompactNearQuotaAsync(node) : Task.CompletedTask;
-        await Task.WhenAll(saving, reporting, PromoteLearnersAsync(node), compacting).ConfigureAwait(false);
+        await published.Task.WaitAsync(_stopping.Token).ConfigureAwait(false);
+        _duties.Tell(new DutiesActor.BeginUpkeep(node), ActorRefs.NoSender);
+        await Task.WhenAll(ApplyUsersAsync(), ReportReadyAsync()).ConfigureAwait(false);
     }
 
     private Task ApplyUsersAsync() => surface?.ApplyUsersAsync(_stopping.Token) ?? Task.CompletedTask;
@@ -167,20 +187,10 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
     {
         while (surface?.ListenerProblem is not null)
         {
-            await Task.Delay(UpkeepInterval, _time, _stopping.Token).ConfigureAwait(false);
+            await Task.Delay(ListenerPollInterval, _time, _stopping.Token).ConfigureAwait(false);
         }
 
         member.Notify(this, static host => host.OnReady());
-    }
-
-    // Local writes check the quota themselves; this covers writes through other members.
-    private async Task CompactNearQuotaAsync(EtcdNode node)
-    {
-        while (true)
-        {
-            node.Compactor.CompactIfNearQuota();
-            await Task.Delay(UpkeepInterval, _stopping.Token).ConfigureAwait(false);
-        }
     }
 
     private async Task AwaitQuorumAsync(EtcdNode node)
@@ -201,62 +211,6 @@ internal sealed partial class MemberLaunch(MemberRuntime member, ActorSystem sys
                 // No leader yet. The read has waited for its timeout, so no backoff is needed.
             }
         }
-    }
-
-    // etcd: EtcdServer.publish.
-    private async Task PublishAsync(EtcdNode node)
-    {
-        await node.Serving.WaitAsync(static state => state is ServingState.CatchingUp or ServingState.Serving, _stopping.Token).ConfigureAwait(false);
-        if (!node.IsServing && member.Start.Known.Members.Count > 1)
-        {
-            member.Log(LogLevel.InfoLevel, "clients wait until this member has received the cluster's data");
-        }
-
-        var (name, urls) = (member.Settings.Startup.Name, member.Settings.AdvertiseClientUrls);
-        while (true)
-        {
-            try
-            {
-                await node.PublishAsync(name, urls).AsTask().Observed().WaitAsync(_stopping.Token).ConfigureAwait(false);
-                member.Log(LogLevel.InfoLevel, $"published {{Name:{name} ClientURLs:[{string.Join(' ', urls)}]}} to cluster {member.Start.ClusterId:x}");
-                return;
-            }
-            catch (EtcdException refusal) when (refusal.Error == EtcdError.TimeoutDueToConnectionLost)
-            {
-                // A checkpoint was installed meanwhile, as is usual for a new member, so the next attempt need not wait.
-            }
-            catch (EtcdException refusal) when (refusal.Error != EtcdError.Stopped)
-            {
-                member.Log(LogLevel.WarningLevel, "failed to publish local member to cluster through raft, retrying", ("reason", refusal.Error.ToString()));
-                if (refusal.Error != EtcdError.Timeout)
-                {
-                    await Retry.WaitAsync(_time, _stopping.Token).ConfigureAwait(false);
-                }
-            }
-        }
-    }
-
-    private async Task LeaveAsync()
-    {
-        var removed = new MemberRemovedException();
-        member.Log(LogLevel.WarningLevel, "server error", ("error", removed.Message));
-        member.Log(LogLevel.WarningLevel, "data-dir used by this member must be removed");
-        member.Log(LogLevel.WarningLevel, MemberRemovedException.NextStep);
-
-        // etcd: stopWithDelay. Peers that have not applied the removal yet may still need this member's vote. But a member that has
-        // only been notified, and has no leader, stops at once: it could otherwise elect one with other removed members and serve.
-        if (_node is { } node && (node.Members.IsRemoved(member.Start.Self) || node.Status.HasLeader))
-        {
-            var delay = 3 * member.Settings.ElectionTimeout;
-            await Task.Delay(delay > LeaveDelayMin ? delay : LeaveDelayMin, _stopping.Token).ConfigureAwait(false);
-        }
-        else
-        {
-            // The caller is the node's root actor.
-            await Task.Yield();
-        }
-
-        member.Fail(this, removed);
     }
 
     private void LogReachability(MemberId peer, bool isReachable)

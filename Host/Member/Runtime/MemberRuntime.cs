@@ -102,7 +102,8 @@ internal sealed class MemberRuntime : IFatalHandler, IAsyncDisposable
         async stopping => Start = await LifecycleOf(Settings, Log).RecoverFromCorruptionAsync(Start, reason, stopping).ConfigureAwait(false),
         mayRecover: false);
 
-    public Task<MemberReadiness> ReadinessAsync() => _launch?.ReadinessAsync() ?? Task.FromResult(MemberReadiness.NotReady(Start.Self, "is starting"));
+    public Task<MemberReadiness> ReadinessAsync()
+        => _launch?.Readiness.ReadinessAsync() ?? Task.FromResult(MemberReadiness.NotReady(Start.Self, "is starting"));
 
     public Task DrainAsync() => LastLaunch()?.DrainAsync() ?? Task.CompletedTask;
 

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
+using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Remote;
@@ -48,7 +49,10 @@ public sealed partial class DescriptorsSpec
             .Where(static file => Path.GetExtension(file) is ".cs" or ".conf")
             .SelectMany(static file => OwnTypeName().Matches(File.ReadAllText(file)))
             .Select(static match => match.Groups["type"].Value)];
+        var ofServers = typeof(MemberLaunch).Assembly.GetTypes()
+            .Where(static type => type.FullName!.Contains(".Member.Runtime.", StringComparison.Ordinal));
         var ofAkka = Own.SelectMany(static assembly => assembly.GetTypes())
+            .Concat(ofServers)
             .Where(static type => type.IsAssignableTo(typeof(ActorBase)) || type.IsAssignableTo(typeof(IExtensionId)))
             .Select(static type => type.FullName!);
         Assert.NotEmpty(named);

@@ -4,6 +4,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Lifecycle;
+using ActorEtcd.Host.Member.Runtime.Duties;
 using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.DataDir;
@@ -83,6 +84,9 @@ internal sealed class SimMember
 
     /// <summary>Those of the latest run.</summary>
     public SimSegmentFiles Segments { get; private set; } = null!;
+
+    /// <summary>That of the latest run.</summary>
+    public SimLaunch Launch { get; private set; } = null!;
 
     /// <summary>The actors that run now, by their paths below <c>/user</c>.</summary>
     public IEnumerable<(string Name, object Actor)> Actors =>
@@ -217,6 +221,7 @@ internal sealed class SimMember
         services.Threads = Disk.Threads!;
         services.FatalHandler = new SimFatalHandler(this);
         System.EventStream.Subscribe(new SimErrors(this), typeof(Akka.Event.Error));
+        Launch = new SimLaunch(this, SimNodeSettings.FlagsOf(this, _startup.Flags!), start);
         var started = new Pending<EtcdNode>();
         _ = ServeAsync(started, RunNumber);
         EtcdNode.Start(System, Settings(start, incarnations), started);
@@ -346,7 +351,7 @@ internal sealed class SimMember
             {
                 Node = node;
                 Disk.Accept();
-                _ = PublishAsync(node, runNumber);
+                Launch.Serve(node);
             }
         }
         catch (NodeFailedException failed) when (failed.IsCorruption && (Disk.IsRotten || Disk.IsSuspect))
@@ -358,18 +363,6 @@ internal sealed class SimMember
         catch (NodeFailedException failed)
         {
             Failed(failed.Message);
-        }
-    }
-
-    private async Task PublishAsync(EtcdNode node, int runNumber)
-    {
-        try
-        {
-            await node.PublishAsync(Name, []);
-        }
-        catch (EtcdException)
-        {
-            After(runNumber, Heartbeat, () => _ = PublishAsync(node, runNumber));
         }
     }
 
@@ -402,7 +395,7 @@ internal sealed class SimMember
     {
         try
         {
-            // A removed member keeps running here until the end, to test that it does no harm.
+            // A removed member may run and restart here until the end, to test that it does no harm.
             if (!Known.IsRemoved(Id))
             {
                 (start.Members with { Known = Known }).Write(start.Directory);
@@ -430,8 +423,10 @@ internal sealed class SimMember
     private EtcdSettings Settings(MemberStart start, IncarnationFile incarnations)
     {
         int runNumber = RunNumber;
-        return SimNodeSettings.Of(this, _startup.Flags!, start, incarnations) with
+        return SimNodeSettings.Of(this, Launch.Settings, start, incarnations) with
         {
+            EarlierMemoryQuotaBytes = MemoryQuotaActor.ReadSaved(start.Directory),
+            OnRemoved = Launch.Removed,
             OnFatal = reason =>
             {
                 if (runNumber == RunNumber && IsUp)

@@ -13,6 +13,8 @@ internal sealed class SimMemberChanges(SimWorld world)
     /// <summary>Longer than a request lives, or a message is delayed.</summary>
     private static readonly TimeSpan InFlightMax = TimeSpan.FromSeconds(4);
 
+    private static readonly TimeSpan PromotedWithin = TimeSpan.FromSeconds(40);
+
     private readonly HashSet<MemberId> _asked = [];
     private TimeSpan _requestedAt = -InFlightMax;
 
@@ -22,8 +24,9 @@ internal sealed class SimMemberChanges(SimWorld world)
     public int Voters => Table.Voters.Count();
 
     /// <summary>Whether a change may be on its way, or is not in force at every member.</summary>
-    public bool IsInProgress => world.Settings.Spares > 0
-        && (world.Now - _requestedAt < InFlightMax || !world.Members.Where(member => Table.Find(member.Id) is not null).All(HasSettled));
+    public bool IsInProgress => world.Settings.Spares > 0 && (world.Now - _requestedAt < InFlightMax || !IsInForce);
+
+    private bool IsInForce => world.Members.Where(member => Table.Find(member.Id) is not null).All(HasSettled);
 
     public bool WasAsked(SimMember member) => _asked.Contains(member.Id);
 
@@ -67,6 +70,36 @@ internal sealed class SimMemberChanges(SimWorld world)
         {
             Request(asked, kind, mayBeLearner: !isBurst);
         }
+    }
+
+    /// <summary>A leader has had a member's readiness, and may request a promotion next.</summary>
+    public void Surveyed() => _requestedAt = world.Now;
+
+    /// <summary>
+    /// A member has decided to stop. It runs on while its removal is not in force everywhere, because the others may
+    /// then need it for longer than it waits.
+    /// </summary>
+    public void StopsAsRemoved(SimMember member)
+    {
+        bool isRemoved = Table.IsRemoved(member.Id);
+        world.Check(isRemoved || world.Force.HasHappened, $"member {member.Id} stops as removed, but is not");
+        if (world.Settings.RemovedMembersLeave && isRemoved && IsInForce)
+        {
+            world.Count(SimFault.RemovedMemberLeft);
+            member.Leave();
+        }
+    }
+
+    /// <summary>A healed cluster promotes every learner, unless that lacks memory for its store.</summary>
+    public void ProvePromotion()
+    {
+        if (world.Settings.PromotesLearners && !world.RunUntil(world.Now + PromotedWithin, IsDone) && !world.IsOver)
+        {
+            world.Fail($"a learner is not promoted within {PromotedWithin.TotalSeconds} s in a healed cluster");
+        }
+
+        bool IsDone() => !world.Members.Any(member =>
+            Table.Find(member.Id) is { IsLearner: true } && member.Node is not { MemoryQuota.NeedsOperator: true });
     }
 
     public void StopRemoved()

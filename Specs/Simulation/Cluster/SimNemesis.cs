@@ -49,6 +49,7 @@ internal sealed class SimNemesis(SimWorld world)
 
         recovered = world.RunUntil(world.Now + RecoverWithin, IsSettled);
         Expect(recovered, $"no leader that all follow {RecoverWithin.TotalSeconds} s after the removed members left");
+        world.Changes.ProvePromotion();
         ProveService();
         world.Load.IsStopped = true;
         world.RunUntil(world.Now + QuietTime);

@@ -17,7 +17,7 @@ internal static class SimNodeSettings
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     public static EtcdSettings Of(
-        SimMember member, StartupSettings startup, MemberStart start, IncarnationFile incarnations)
+        SimMember member, MemberSettings flags, MemberStart start, IncarnationFile incarnations)
     {
         var (world, run) = (member.World, member.World.Settings);
 
@@ -27,14 +27,13 @@ internal static class SimNodeSettings
             : FeatureTable.BaseLevel;
         var peers = new PeerBook(start.Known) { Levels = new(FeatureTable.Current, level, static _ => { }) };
         EtcdSettings real = NodeSettingsBuilder.Derive(
-            FlagsOf(member, startup), start, peers, member.Segments.Storage, member.System!.Settings.Config,
-            world.Fail);
+            flags, start, peers, member.Segments.Storage, member.System!.Settings.Config, world.Fail);
         TimeSpan now = world.Now + TimeSpan.FromMilliseconds(member.RunNumber);
         return real with
         {
             Raft = real.Raft with
             {
-                IsForced = startup.ForceNewCluster,
+                IsForced = flags.Startup.ForceNewCluster,
                 CheckQuorum = run.CheckQuorum,
                 AppendBytesMax = run.AppendBytesMax,
                 InFlightAppendsMax = 4,
@@ -68,7 +67,7 @@ internal static class SimNodeSettings
         };
     }
 
-    private static MemberSettings FlagsOf(SimMember member, StartupSettings startup)
+    public static MemberSettings FlagsOf(SimMember member, StartupSettings startup)
     {
         SimSettings run = member.World.Settings;
         return new MemberSettings
@@ -84,14 +83,13 @@ internal static class SimNodeSettings
                 .With(SettingTable.LeaderPriority, run.Has(SimFeatures.Priorities) ? member.Number % 3 : 0)
                 .With(SettingTable.StrictReconfigurationCheck, run.StrictReconfigurationCheck)
                 .With(SettingTable.LearnersMax, 2)
+                .With(SettingTable.AutoPromoteLearners, run.PromotesLearners)
                 .With(SettingTable.SnapshotCount, run.SnapshotCount)
                 .With(SettingTable.QuotaBytes, run.QuotaBytes)
                 .With(SettingTable.RequestBytesMax, 1 << 20)
                 .With(SettingTable.WatchProgressInterval, Timeout)
                 .With(SettingTable.WarningApplyDuration, Timeout),
-
-            // Not near the quota: that compaction runs on the thread pool.
-            AutoCompaction = new(run.Retention, null),
+            AutoCompaction = new(run.Retention, null) { CompactsNearQuota = run.CompactsNearQuota },
             HashCheck = new(),
             Backup = null,
             Standby = null,

@@ -84,6 +84,15 @@ internal sealed record SimSettings
     /// <summary>The period of automatic compaction, which <c>init</c> sets too; null for none.</summary>
     public TimeSpan? Retention { get; init; }
 
+    /// <summary>No seed draws it: writes that wait for the same compaction continue on the thread pool.</summary>
+    public bool CompactsNearQuota { get; init; }
+
+    /// <summary>Whether the members have <c>--auto-promote-learners</c>.</summary>
+    public bool PromotesLearners { get; init; }
+
+    /// <summary>Whether a removed member may stop when it decides to. Otherwise it must do no harm.</summary>
+    public bool RemovedMembersLeave { get; init; }
+
     /// <summary>Null outside the liveness mode.</summary>
     public SimCatchUpPlan? CatchUp { get; init; }
 
@@ -193,13 +202,16 @@ internal sealed record SimSettings
         FaultTime = TimeSpan.FromSeconds(45),
         FaultInterval = TimeSpan.FromMilliseconds(800 + (200 * (seed % 7))),
         ThinkMax = TimeSpan.FromMilliseconds(400),
+
+        // The readiness check of a pair continues on the thread pool.
+        PromotesLearners = false,
     };
 
     public static SimSettings Random(int seed)
     {
         if (seed % 10 == 0)
         {
-            return Growth(seed);
+            return Growth(seed) with { PromotesLearners = seed % 20 == 0 };
         }
 
         var random = new Random(seed);
@@ -232,6 +244,8 @@ internal sealed record SimSettings
             HasUsers = random.Next(3) == 0,
             ResetRate = 0.5,
             Retention = random.Next(3) == 0 ? TimeSpan.FromSeconds(random.Next(1, 6)) : null,
+            PromotesLearners = random.Next(2) == 0,
+            RemovedMembersLeave = random.Next(2) == 0,
             LateConnectionRate = 0.25,
         };
     }

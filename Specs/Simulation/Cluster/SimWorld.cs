@@ -23,6 +23,7 @@ internal sealed class SimWorld
     private readonly List<SimEvent> _ready = [];
     private readonly List<(string Actor, Action Start)> _started = [];
     private readonly List<string> _trace = [];
+    private readonly int _thread = Environment.CurrentManagedThreadId;
     private long _number;
     private long _turnsAtOnce;
 
@@ -186,7 +187,11 @@ internal sealed class SimWorld
         }
     }
 
-    public void Mix(ulong value) => TraceHash = (TraceHash ^ value) * 1099511628211UL;
+    public void Mix(ulong value)
+    {
+        Check(Environment.CurrentManagedThreadId == _thread, "the product has continued on another thread");
+        TraceHash = (TraceHash ^ value) * 1099511628211UL;
+    }
 
     /// <summary>Schedules an action that belongs to no member.</summary>
     public void After(TimeSpan delay, Action action) => Schedule(delay, new SimEvent(null, 0, action));
