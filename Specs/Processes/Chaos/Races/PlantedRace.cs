@@ -20,6 +20,9 @@ internal sealed record PlantedRace(string File, string Method, string Moved, str
         // A sealed segment's pages are released before its file replaces them. 'mapped' is still 0 there.
         ["segment"] = new(
             "Persistence/Segments/MappedRegion.cs", "BecomeFile", "MemoryMap.ReleasePages", "MemoryMap.ReplaceByFile"),
+
+        // A batch is announced to the waiting requests before readers can see it.
+        ["view"] = new("Actors/Apply/ApplyActor.cs", "Announce", "_views.Current =", "if (batch.Outcomes.Length == 1"),
     };
 
     /// <summary>Only large responses reach it.</summary>

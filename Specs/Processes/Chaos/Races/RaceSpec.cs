@@ -58,6 +58,9 @@ public sealed partial class RaceSpec(ITestOutputHelper output) : IDisposable
     [LongFact]
     public Task Segment_whose_pages_are_released_early_is_found() => IsFoundAsync("segment");
 
+    [LongFact]
+    public Task View_that_is_published_late_is_found() => IsFoundAsync("view");
+
     public void Dispose() => _dir.Dispose();
 
     private async Task IsFoundAsync(string name)
