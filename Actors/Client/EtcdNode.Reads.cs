@@ -52,7 +52,7 @@ public sealed partial class EtcdNode
             Refuse(await CheckBeforeCountingAsync(request, credentials).ConfigureAwait(false));
         }
 
-        var keys = KeysOf(request) + ComparedKeysOf(request);
+        var keys = CollectedKeysOf(request) + ComparedKeysOf(request);
         if (keys < LargeReadKeys)
         {
             return await ReadAllowedAsync(request, read, credentials).ConfigureAwait(false);
@@ -181,11 +181,25 @@ public sealed partial class EtcdNode
     private long KeysOf(RequestOp request) => request switch
     {
         RangeRequest { RangeEnd.IsEmpty: true } or RangeRequest { CountOnly: true, Revision: <= 0 } => 1,
-        RangeRequest { Limit: > 0 and < LargeReadKeys, SortOrder: SortOrder.None } range when !HasFilters(range) => range.Limit,
+        RangeRequest range when IsPage(range) => range.Limit,
         RangeRequest range => View.Range(new RangeRequest { Key = range.Key, RangeEnd = range.RangeEnd, CountOnly = true }).Count,
         TxnRequest txn => txn.Success.Sum(KeysOf) + txn.Failure.Sum(KeysOf),
         _ => 1,
     };
+
+    /// <summary>Like <see cref="KeysOf"/>, but a read of an old revision also counts the keys deleted since.</summary>
+    private long CollectedKeysOf(RequestOp request) => request switch
+    {
+        RangeRequest { Revision: > 0, CountOnly: false, RangeEnd.IsEmpty: false } past when !IsPage(past)
+            => View.CountIndexed(new(past.Key, past.RangeEnd), long.MaxValue),
+        TxnRequest txn => txn.Success.Sum(CollectedKeysOf) + txn.Failure.Sum(CollectedKeysOf),
+        _ => KeysOf(request),
+    };
+
+    /// <summary>Whether a read ends after a few keys, because it takes them in the order of the index.</summary>
+    private static bool IsPage(RangeRequest range) => range.Limit is > 0 and < LargeReadKeys
+        && range is { SortOrder: SortOrder.None } or { SortOrder: SortOrder.Ascend, SortTarget: SortTarget.Key }
+        && !HasFilters(range);
 
     /// <summary>The number of keys that a transaction compares in ranges. Check the permission first.</summary>
     private long ComparedKeysOf(RequestOp request) => request is TxnRequest txn && RangesOf(txn) > 0

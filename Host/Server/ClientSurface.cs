@@ -212,8 +212,9 @@ internal sealed class ClientSurface : IClientSurface
         }
 
         Registered = (methods, router, probes);
+        var isAlone = OwnsProcess && _startsAlone;
         _listeners = await ClientListeners.StartAsync(
-            _options, grpc, methods, router, probes, _registry, loggers, OwnsProcess && _startsAlone);
+            _options, grpc, methods, router, probes, _registry, loggers, isAlone, () => node.HasWaitingListings);
     }
 
     public Task ApplyUsersAsync(CancellationToken stopping) => _declared?.RunAsync(stopping) ?? Task.CompletedTask;

@@ -14,7 +14,7 @@ internal sealed partial class GrpcCall
 {
     private const int PrefixBytes = 5;
 
-    /// <summary>A result holds a reference to each record, or for <c>keys_only</c> a short copy.</summary>
+    /// <summary>A result holds a reference to each record.</summary>
     private const int ResultBytesPerKey = 32;
 
     private const int CompressorBytes = 384 * 1024;
@@ -114,14 +114,16 @@ internal sealed partial class GrpcCall
     /// <summary>Charges a result that the handler holds while the client reads, until the call ends.</summary>
     /// <param name="keys">The number of records that it refers to.</param>
     /// <param name="isRefusable">Whether the call changed nothing, so that it may still fail with "too many requests".</param>
-    public void HoldResult(long keys, bool isRefusable)
+    /// <param name="listedBytes">Its size, if it holds copies of keys.</param>
+    public void HoldResult(long keys, bool isRefusable, long listedBytes = 0)
     {
-        if (isRefusable && !_resultCharge.TrySetLarge(keys * ResultBytesPerKey))
+        long bytes = Math.Max(keys * ResultBytesPerKey, listedBytes);
+        if (isRefusable && !_resultCharge.TrySetLarge(bytes))
         {
             throw OverBudget();
         }
 
-        _resultCharge.Set(Math.Min(keys * ResultBytesPerKey, Account?.LargestBuffer ?? 0));
+        _resultCharge.Set(Math.Min(bytes, Account?.LargestBuffer ?? 0));
     }
 
     public void ExpectKeys(long count) => HoldResult(count, isRefusable: true);
@@ -129,11 +131,14 @@ internal sealed partial class GrpcCall
     /// <summary>Charges memory that the handler is about to allocate, until it has a result, or fails with "too many requests".</summary>
     public void Reserve(long bytes)
     {
-        if (!_resultCharge.TrySet(bytes))
+        if (!TryReserve(bytes))
         {
             throw OverBudget();
         }
     }
+
+    /// <summary>Like <see cref="Reserve"/>, for a handler that can do with less.</summary>
+    public bool TryReserve(long bytes) => _resultCharge.TrySet(bytes);
 
     /// <summary>Writes a message that is encoded already, without flushing.</summary>
     public void RespondEncoded(ReadOnlySpan<byte> message)

@@ -54,7 +54,13 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
 
     private ValueTask Range(GrpcCall call)
     {
-        var result = node.RangeAsync(Decode(call, KvCodec.ReadRange), Identity(call), call);
+        var request = Decode(call, KvCodec.ReadRange);
+        if (EtcdNode.ListsKeys(request))
+        {
+            return ListKeysAsync(call, request);
+        }
+
+        var result = node.RangeAsync(request, Identity(call), call);
         if (result.IsCompletedSuccessfully)
         {
             return RespondAsync(call, result.Result);
@@ -79,7 +85,23 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
         => RespondWhenDoneAsync(call, node.DeleteRangeAsync(Decode(call, KvCodec.ReadDeleteRange), Credentials(call)));
 
     private ValueTask Txn(GrpcCall call)
-        => RespondWhenDoneAsync(call, node.TxnAsync(DecodeTxn(call), Credentials(call), call));
+    {
+        var request = DecodeTxn(call);
+        return EtcdNode.ListsKeys(request)
+            ? ListKeysAsync(call, request)
+            : RespondWhenDoneAsync(call, node.TxnAsync(request, Credentials(call), call));
+    }
+
+    private ValueTask ListKeysAsync(GrpcCall call, Messages.RequestOp request)
+    {
+        return node.ServeListingAsync(request, Identity(call), ServeAsync, call.CancellationToken);
+
+        async ValueTask ServeAsync(long listedBytes) => await RespondAsync(call, await RunAsync(), listedBytes);
+
+        async ValueTask<OpResult> RunAsync() => request is Messages.TxnRequest txn
+            ? await call.WithinDeadline(node.TxnAsync(txn, Credentials(call), call))
+            : await call.WithinDeadline(node.RangeAsync((Messages.RangeRequest)request, Identity(call), call));
+    }
 
     private async ValueTask<CompactionResponse> CompactAsync(Protos.Etcdserverpb.CompactionRequest request, GrpcCall call)
     {
@@ -113,10 +135,10 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
     private async ValueTask RespondWhenDoneAsync(GrpcCall call, ValueTask<OpResult> result)
         => await RespondAsync(call, await call.WithinDeadline(result));
 
-    private ValueTask RespondAsync(GrpcCall call, OpResult result)
+    private ValueTask RespondAsync(GrpcCall call, OpResult result, long listedBytes = 0)
     {
         call.Audit?.Response = result;
-        call.HoldResult(RecordsOf(result), isRefusable: IsRead(result));
+        call.HoldResult(RecordsOf(result), isRefusable: IsRead(result), listedBytes);
         return call.RespondAsync(new OpResponse(headers.At(result.Revision), result));
     }
 

@@ -61,19 +61,25 @@ internal sealed class RangeStreamService(EtcdNode node, ResponseHeaders headers)
             left -= piece.Kvs.Length;
             if (!piece.More || left == 0)
             {
-                call.Respond(RangeStreamResponse.Last(headers.At(view.Revision), piece with { Count = count }));
+                var last = RangeStreamResponse.Last(headers.At(view.Revision), piece with { Count = count });
+                await call.RespondAsync(last);
                 return;
             }
 
             var part = RangeStreamResponse.Piece(piece);
-            if (!await call.RespondAndFlushAsync(part))
+            await call.RespondAsync(part);
+            if (!await call.FlushAsync())
             {
                 return;
             }
 
             grant.Require();
             request = request with { Key = After(piece.Kvs[^1]) };
-            limit = Math.Min(NextLimit(limit, part.ComputeSize(), node.Settings.RequestBytesMax), left);
+            var size = part.ComputeSize();
+            var next = NextLimit(limit, size, node.Settings.RequestBytesMax);
+
+            // Pieces get smaller while the member's buffers are scarce.
+            limit = Math.Min(call.TryReserve(size * next / limit) ? next : Math.Max(1, limit / 2), left);
         }
     }
 

@@ -35,6 +35,9 @@ internal sealed class ClientBudgets
 
     public Tally Used { get; } = new();
 
+    /// <summary>Whether requests wait until other clients have read their results.</summary>
+    public Func<bool> IsMemoryAwaited { get; init; } = static () => false;
+
     public ConditionalWeakTable<AuthUser, Tally> Users { get; } = [];
 
     public BudgetReport Report { get; }
@@ -108,7 +111,7 @@ internal sealed class ClientBudgets
             accounts = [.. _accounts];
         }
 
-        bool isUnderPressure = Used[ClientResource.BufferedBytes] > Limits.BufferedBytes / 2;
+        bool isUnderPressure = Used[ClientResource.BufferedBytes] > Limits.BufferedBytes / 2 || IsMemoryAwaited();
         long excess = accounts.Length - (Limits.Connections * 3 / 4);
         foreach (ClientAccount account in accounts)
         {

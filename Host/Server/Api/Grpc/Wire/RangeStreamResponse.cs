@@ -1,9 +1,10 @@
+using System.Buffers;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>A piece of a streamed range. Only the last piece carries the header, <c>more</c> and <c>count</c>.</summary>
-internal readonly struct RangeStreamResponse : IGrpcPayload
+internal readonly struct RangeStreamResponse : IGrpcPieces
 {
     private readonly ResponseHeaderFields? _header;
     private readonly RangeResult _piece;
@@ -32,6 +33,20 @@ internal readonly struct RangeStreamResponse : IGrpcPayload
         foreach (ReadOnlyMemory<byte> record in _piece.Kvs)
         {
             writer.WriteField(2, record.Span);
+        }
+    }
+
+    public IEnumerable<ReadOnlyMemory<byte>> Pieces()
+    {
+        var scratch = new ArrayBufferWriter<byte>();
+        long size = InnerSize();
+        yield return ResponseWriter.Encode(scratch, (ref writer) => writer.WriteDelimiter(1, size));
+        IEnumerable<ReadOnlyMemory<byte>> inner = _header is { } header
+            ? ResponseWriter.Pieces(header, _piece, scratch)
+            : ResponseWriter.PiecesOf(2, _piece.Kvs, scratch);
+        foreach (ReadOnlyMemory<byte> piece in inner)
+        {
+            yield return piece;
         }
     }
 

@@ -179,7 +179,7 @@ internal static class ResponseWriter
         }
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> PiecesOf(
+    public static IEnumerable<ReadOnlyMemory<byte>> PiecesOf(
         int field, ImmutableArray<ReadOnlyMemory<byte>> records, ArrayBufferWriter<byte> scratch)
     {
         if (records.IsDefault)

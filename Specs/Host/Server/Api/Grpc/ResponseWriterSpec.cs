@@ -95,6 +95,20 @@ public sealed class ResponseWriterSpec
         Assert.Equal(Message(whole, Header(header)), merged.RangeResponse);
     }
 
+    [Fact]
+    public void Streamed_range_that_is_paced_has_the_same_bytes()
+    {
+        var random = new Random(7);
+        for (int round = 0; round < Rounds; round++)
+        {
+            RangeStreamResponse response = round % 2 == 0
+                ? RangeStreamResponse.Piece(Range(random))
+                : RangeStreamResponse.Last(Header(random), Range(random));
+
+            Assert.Equal(Encode(response), response.Pieces().SelectMany(static piece => piece.ToArray()).ToArray());
+        }
+    }
+
     // Encodes into small buffers, so that fields cross buffer boundaries.
     private static byte[] Encode<TPayload>(TPayload payload)
         where TPayload : struct, IGrpcPayload

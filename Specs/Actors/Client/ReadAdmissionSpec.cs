@@ -1,0 +1,83 @@
+using ActorEtcd.Client;
+using ActorEtcd.Messages;
+using ActorEtcd.Specs.Actors.Apply;
+using ActorEtcd.Specs.Support;
+using Xunit;
+
+namespace ActorEtcd.Specs.Actors.Client;
+
+/// <summary>Which reads of a node wait for memory.</summary>
+public sealed class ReadAdmissionSpec : LongTimeoutTestKit
+{
+    private const int ManyKeys = 10_000;
+
+    private static readonly RangeRequest All = new() { Key = "a", RangeEnd = "b", Serializable = true };
+
+    /// <summary>Only a queue notices that this caller has left.</summary>
+    private static readonly Departed Gone = new(null, new CancellationToken(canceled: true));
+
+    [Fact]
+    public async Task Read_of_many_keys_that_were_deleted_since_waits_for_its_turn()
+    {
+        var edge = NodeWith(ManyKeys, keyLength: 8);
+        var before = edge.Node.View.Revision;
+        edge.Store.Apply(new DeleteRangeRequest("a", "b"));
+        edge.CatchUp();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => edge.Node.RangeAsync(All with { Revision = before }, default, Gone).AsTask());
+    }
+
+    [Fact]
+    public async Task Page_in_the_order_of_its_keys_needs_no_turn()
+    {
+        var node = NodeWith(ManyKeys, keyLength: 8).Node;
+        var page = All with { Limit = 500, SortOrder = SortOrder.Ascend };
+
+        Assert.Equal(500, (await node.RangeAsync(page, default, Gone)).Kvs.Length);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => node.RangeAsync(page with { SortOrder = SortOrder.Descend }, default, Gone).AsTask());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Listing_of_long_keys_waits_until_the_one_before_it_is_sent(bool isInTxn)
+    {
+        var node = NodeWith(2000, keyLength: 1000).Node;
+        var keysOnly = All with { KeysOnly = true };
+        RequestOp listing = isInTxn ? new TxnRequest([], [keysOnly], []) : keysOnly;
+        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        List<long> uncovered = [];
+        Task ServeAsync(RequestOp request) => node.ServeListingAsync(
+            request,
+            default,
+            bytes =>
+            {
+                uncovered.Add(bytes);
+                return new ValueTask(sent.Task);
+            },
+            CancellationToken.None).AsTask();
+
+        Task[] calls = [ServeAsync(listing), ServeAsync(listing), ServeAsync(keysOnly with { Limit = 100 })];
+
+        // The page does not wait, and is charged to its client instead.
+        Assert.Equal([0, 104_000], uncovered);
+        Assert.True(node.HasWaitingListings);
+        sent.SetResult();
+        await Task.WhenAll(calls);
+        Assert.False(node.HasWaitingListings);
+        Assert.Equal([0, 104_000, 0], uncovered);
+    }
+
+    private EdgeNode NodeWith(int keys, int keyLength)
+    {
+        var edge = new EdgeNode(TestActor, static settings => settings with { HeapBytes = 8 << 20 });
+        edge.Store.Apply(
+            [.. Enumerable.Range(0, keys).Select(key => AppliedStore.Put($"a{key}".PadRight(keyLength, 'x'), ""))]);
+        edge.CatchUp();
+        return edge;
+    }
+
+    private sealed record Departed(SemaphoreSlim? Turns, CancellationToken CancellationToken) : IRemoteCaller;
+}
