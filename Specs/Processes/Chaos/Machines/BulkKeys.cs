@@ -13,6 +13,9 @@ internal static class BulkKeys
 {
     /// <summary>More than a read may select without waiting for its turn.</summary>
     private const int Count = 12_800;
+
+    /// <summary>Enough that a list of the keys keeps a turn until it is sent.</summary>
+    private const int KeyBytes = 48;
     private const int PerTransaction = 128;
     private const int Writers = 4;
     private const int FirstClient = 90;
@@ -24,7 +27,7 @@ internal static class BulkKeys
     [
         .. Enumerable.Range(0, Count).Select(static number => new PutRequest
         {
-            Key = ByteString.CopyFromUtf8($"bulk/{number:D5}"),
+            Key = ByteString.CopyFromUtf8($"bulk/{number:D5}".PadRight(KeyBytes, 'k')),
             Value = ByteString.CopyFromUtf8($"value {number:D5}"),
         }),
     ];
