@@ -44,11 +44,12 @@ internal sealed class S3Clients(BackupUrl url, Func<string, string?> environment
         }
     }
 
-    private static T Aimed<T>(T config, string? endpoint, string? region)
+    private T Aimed<T>(T config, string? endpoint, string? region)
         where T : ClientConfig
     {
         // RetryingTarget does the retrying. The SDK needs one retry of its own to correct a skewed clock.
         config.MaxErrorRetry = 1;
+        config.HttpClientFactory = new DialingHttpClients(Variable("AWS_CA_BUNDLE"));
         if (endpoint is not null)
         {
             config.ServiceURL = endpoint;

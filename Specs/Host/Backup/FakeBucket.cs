@@ -17,14 +17,15 @@ internal sealed class FakeBucket : IDisposable
 {
     private const string Root = "/bucket/";
 
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stopped = new();
     private readonly X509Certificate2? _certificate;
 
-    public FakeBucket(X509Certificate2? certificate = null)
+    public FakeBucket(X509Certificate2? certificate = null, IPEndPoint? address = null)
     {
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
         _certificate = certificate;
+        _listener = new(address ?? new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Start();
         Endpoint = $"{(certificate is null ? "http" : "https")}://{_listener.LocalEndpoint}";
         _ = AcceptAsync(_stopped.Token);

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using OpenTelemetry;
@@ -76,5 +77,13 @@ internal sealed class ServerTelemetry : IDisposable
     {
         otlp.Endpoint = collector;
         otlp.Protocol = OtlpExportProtocol.Grpc;
+
+        // The exporter applies its limits only to a client of its own.
+        otlp.HttpClientFactory = () => new HttpClient(
+            new SocketsHttpHandler { ConnectCallback = Dialer.OpenAsync, AllowAutoRedirect = false })
+        {
+            Timeout = TimeSpan.FromMilliseconds(otlp.TimeoutMilliseconds),
+            MaxResponseContentBufferSize = otlp.MaxResponseSizeBytes,
+        };
     }
 }

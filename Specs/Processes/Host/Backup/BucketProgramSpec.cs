@@ -30,6 +30,32 @@ public sealed class BucketProgramSpec : IDisposable
     }
 
     [Theory]
+    [InlineData("absent")]
+    [InlineData("empty")]
+    public async Task Unusable_CA_bundle_is_named_and_nothing_is_sent(string file)
+    {
+        using var bucket = new FakeBucket();
+        await File.WriteAllTextAsync(Path.Combine(_dir.Path, "empty"), "");
+        Dictionary<string, string> environment = new(FakeBucket.Variables);
+        environment["AWS_CA_BUNDLE"] = Path.Combine(_dir.Path, file);
+
+        Assert.Matches($"{file}.*AWS_CA_BUNDLE", (await RunAsync(environment, "list", bucket.Url)).Errors);
+        Assert.Empty(bucket.Requests);
+    }
+
+    [Fact]
+    public async Task Proxy_of_the_environment_gets_the_requests()
+    {
+        using var proxy = new FakeBucket { Intercept = static (_, _) => FakeBucket.Error(403, "AccessDenied") };
+        Dictionary<string, string> environment = new(FakeBucket.Variables) { ["http_proxy"] = proxy.Endpoint };
+        var endpoint = $"http://127.0.0.2:{FreePorts.Next()}";
+
+        var result = await RunAsync(environment, "list", $"s3://bucket?endpoint={endpoint}");
+
+        Assert.Contains("AccessDenied in the fake", result.Errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("web identity")]
     [InlineData("container")]
     public async Task Credentials_of_a_pod_sign_the_requests(string kind)
