@@ -10,10 +10,37 @@ internal static class AddressRace
     public static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Gives the first connection, and ends all other attempts. If all fail, it fails as the last.</summary>
-    public static async Task<T> RunAsync<T>(
+    public static Task<T> RunAsync<T>(
         IEnumerable<IPAddress> addresses,
         Func<IPAddress, CancellationToken, Task<T>> connect,
         TimeProvider time,
+        CancellationToken cancellation)
+        where T : IDisposable
+    {
+        return RaceAsync(addresses, connect, WaitAsync, cancellation);
+
+        Task WaitAsync(Task[] running, TimeSpan delay, CancellationToken token)
+            => Task.WhenAny([.. running, Task.Delay(delay, time, token)]);
+    }
+
+    /// <summary>The same race on the caller's thread. It needs neither the thread pool nor its timers.</summary>
+    public static T Run<T>(
+        IEnumerable<IPAddress> addresses,
+        Func<IPAddress, CancellationToken, Task<T>> connect,
+        CancellationToken cancellation)
+        where T : IDisposable
+    {
+        return RaceAsync(addresses, connect, Block, cancellation).GetAwaiter().GetResult();
+
+        static Task Block(Task[] running, TimeSpan delay, CancellationToken token)
+            => Task.FromResult(Task.WaitAny(running, (int)delay.TotalMilliseconds, token));
+    }
+
+    /// <param name="wait">Ends with an attempt or after the delay. All else that is awaited has ended.</param>
+    private static async Task<T> RaceAsync<T>(
+        IEnumerable<IPAddress> addresses,
+        Func<IPAddress, CancellationToken, Task<T>> connect,
+        Func<Task[], TimeSpan, CancellationToken, Task> wait,
         CancellationToken cancellation)
         where T : IDisposable
     {
@@ -30,14 +57,14 @@ internal static class AddressRace
             while (true)
             {
                 cancellation.ThrowIfCancellationRequested();
-                var delay = Task.Delay(waiting.Count > 1 ? AttemptDelay : Timeout.InfiniteTimeSpan, time, race.Token);
                 if (waiting.TryDequeue(out var address))
                 {
                     running.Add(connect(address, race.Token));
                 }
 
-                var ended = await Task.WhenAny(running.Append<Task>(delay)).ConfigureAwait(false);
-                if (ended is Task<T> attempt && running.Remove(attempt))
+                var delay = waiting.Count > 0 ? AttemptDelay : Timeout.InfiniteTimeSpan;
+                await wait([.. running], delay, race.Token).ConfigureAwait(false);
+                if (running.Find(static each => each.IsCompleted) is { } attempt && running.Remove(attempt))
                 {
                     if (attempt.IsCompletedSuccessfully || running.Count + waiting.Count == 0)
                     {

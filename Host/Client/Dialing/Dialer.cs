@@ -30,12 +30,25 @@ internal static class Dialer
             ? [literal]
             : await Dns.GetHostAddressesAsync(named.Host, cancellation).Observed().WaitAsync(cancellation)
                 .ConfigureAwait(false);
-        var usable = found.Where(static ip => ip.AddressFamily == AddressFamily.InterNetwork || Socket.OSSupportsIPv6);
         return await AddressRace.RunAsync(
-            usable,
+            found.Where(IsUsable),
             (ip, token) => AttemptAsync(newSocket, new IPEndPoint(ip, named.Port), token),
             TimeProvider.System,
             cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Blocks, and works while the thread pool is starved.</summary>
+    public static Socket Connect(DnsEndPoint target, CancellationToken cancellation)
+    {
+        // The system's resolver cannot be interrupted, only abandoned.
+        var lookup = IPAddress.TryParse(target.Host, out var literal)
+            ? Task.FromResult<IPAddress[]>([literal])
+            : OnOwnThread(() => Dns.GetHostAddresses(target.Host)).Observed();
+        Task.WaitAny([lookup], cancellation);
+        return AddressRace.Run(
+            lookup.GetAwaiter().GetResult().Where(IsUsable),
+            (ip, token) => OnOwnThread(() => Attempt(new IPEndPoint(ip, target.Port), token)),
+            cancellation);
     }
 
     public static async ValueTask<Stream> OpenAsync(EndPoint target, CancellationToken cancellation)
@@ -44,6 +57,28 @@ internal static class Dialer
     /// <summary>For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
     public static ValueTask<Stream> OpenAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
         => OpenAsync(context.DnsEndPoint, cancellation);
+
+    private static bool IsUsable(IPAddress address)
+        => address.AddressFamily == AddressFamily.InterNetwork || Socket.OSSupportsIPv6;
+
+    private static Task<T> OnOwnThread<T>(Func<T> work)
+        => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static Socket Attempt(IPEndPoint address, CancellationToken cancellation)
+    {
+        var socket = SocketFor(address);
+        try
+        {
+            using var closing = cancellation.Register(socket.Dispose);
+            socket.Connect(address);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
 
     private static async Task<Socket> AttemptAsync(
         Func<EndPoint, Socket> newSocket, EndPoint address, CancellationToken cancellation)

@@ -85,9 +85,7 @@ internal sealed class GrpcChannel : IAsyncDisposable
         try
         {
             // A single address needs no other thread, whose start would delay a short command.
-            socket = address is DnsEndPoint
-                ? Dialer.ConnectAsync(address, limit.Token).GetAwaiter().GetResult()
-                : Dialer.SocketFor(address);
+            socket = address is DnsEndPoint named ? Dialer.Connect(named, limit.Token) : Dialer.SocketFor(address);
             using var closing = limit.Token.Register(socket.Dispose);
             if (address is not DnsEndPoint)
             {

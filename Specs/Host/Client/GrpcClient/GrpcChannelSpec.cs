@@ -77,6 +77,27 @@ public sealed class GrpcChannelSpec
     }
 
     [Fact]
+    public async Task Blocking_connect_to_a_name_runs_nothing_on_the_thread_pool()
+    {
+        await using EchoServer server = await EchoServer.StartAsync();
+        bool hasUsedPool = false;
+
+        // The callback runs on every thread that continues the work of the caller.
+        var caller = new AsyncLocal<bool>(_ => hasUsedPool |= Thread.CurrentThread.IsThreadPoolThread);
+        await using GrpcChannel channel = await Task.Factory.StartNew(
+            Connect, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        Assert.False(hasUsedPool);
+
+        GrpcChannel Connect()
+        {
+            caller.Value = true;
+            var options = new GrpcChannelOptions { IsBlocking = true, ConnectTimeout = TimeSpan.FromMinutes(1) };
+            return GrpcChannel.Connect(new DnsEndPoint("localhost", server.Port), "localhost", options);
+        }
+    }
+
+    [Fact]
     public async Task Calls_beyond_the_servers_limit_wait_for_their_turn()
     {
         await using EchoServer server = await EchoServer.StartAsync();
