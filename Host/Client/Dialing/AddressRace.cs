@@ -9,7 +9,10 @@ internal static class AddressRace
     /// <summary>The next attempt starts after this time, or as soon as one fails.</summary>
     public static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Gives the first connection, and ends all other attempts. If all fail, it fails as the last.</summary>
+    /// <summary>
+    /// Gives the first connection, and ends all other attempts. If all fail, it fails as the last, unless that one only
+    /// shows that this machine lacks IPv6.
+    /// </summary>
     public static Task<T> RunAsync<T>(
         IEnumerable<IPAddress> addresses,
         Func<IPAddress, CancellationToken, Task<T>> connect,
@@ -51,7 +54,8 @@ internal static class AddressRace
         }
 
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        List<Task<T>> running = [];
+        Dictionary<Task<T>, IPAddress> running = [];
+        Task<T>? failed = null;
         try
         {
             while (true)
@@ -59,28 +63,43 @@ internal static class AddressRace
                 cancellation.ThrowIfCancellationRequested();
                 if (waiting.TryDequeue(out var address))
                 {
-                    running.Add(connect(address, race.Token));
+                    running.Add(connect(address, race.Token), address);
                 }
 
                 var delay = waiting.Count > 0 ? AttemptDelay : Timeout.InfiniteTimeSpan;
-                await wait([.. running], delay, race.Token).ConfigureAwait(false);
-                if (running.Find(static each => each.IsCompleted) is { } attempt && running.Remove(attempt))
+                await wait([.. running.Keys], delay, race.Token).ConfigureAwait(false);
+                var attempt = running.Keys.FirstOrDefault(static each => each.IsCompleted);
+                if (attempt is null || !running.Remove(attempt, out var tried))
                 {
-                    if (attempt.IsCompletedSuccessfully || running.Count + waiting.Count == 0)
-                    {
-                        return await attempt.ConfigureAwait(false);
-                    }
+                    continue;
+                }
 
-                    _ = DiscardAsync(attempt);
+                if (attempt.IsCompletedSuccessfully)
+                {
+                    return await attempt.ConfigureAwait(false);
+                }
+
+                failed = LacksIPv6(tried, attempt.Exception?.InnerException) ? failed ?? attempt : attempt;
+                if (running.Count + waiting.Count == 0)
+                {
+                    return await failed.ConfigureAwait(false);
                 }
             }
         }
         finally
         {
             race.Cancel();
-            running.ForEach(static loser => _ = DiscardAsync(loser));
+            running.Keys.ToList().ForEach(static loser => _ = DiscardAsync(loser));
         }
     }
+
+    // With IPv4, the first code means that the ports have run out, which a proxy must not blame on its endpoint.
+    private static bool LacksIPv6(IPAddress address, Exception? failure)
+        => address.AddressFamily == AddressFamily.InterNetworkV6
+            && failure is SocketException
+            {
+                SocketErrorCode: SocketError.AddressNotAvailable or SocketError.NetworkUnreachable,
+            };
 
     // If a firewall drops one family, its addresses delay the other by only one attempt.
     private static IEnumerable<IPAddress> AlternateFamilies(IEnumerable<IPAddress> addresses) => addresses

@@ -64,6 +64,20 @@ public sealed class AddressRaceSpec
         await Assert.ThrowsAsync<SocketException>(() => race);
     }
 
+    [Theory]
+    [InlineData("::1", SocketError.AddressNotAvailable, SocketError.ConnectionRefused)]
+    [InlineData("::1", SocketError.NetworkUnreachable, SocketError.ConnectionRefused)]
+    [InlineData("127.0.0.2", SocketError.AddressNotAvailable, SocketError.AddressNotAvailable)]
+    public async Task Last_failure_is_reported_unless_it_is_a_lack_of_IPv6(
+        string last, SocketError error, SocketError reported)
+    {
+        var race = Start(CancellationToken.None, "127.0.0.1", last);
+        (await NextAsync()).Result.SetException(new SocketException((int)SocketError.ConnectionRefused));
+        (await NextAsync()).Result.SetException(new SocketException((int)error));
+
+        Assert.Equal(reported, (await Assert.ThrowsAsync<SocketException>(() => race)).SocketErrorCode);
+    }
+
     [Fact]
     public async Task Cancellation_ends_the_race_and_its_attempts()
     {
