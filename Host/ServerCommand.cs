@@ -47,11 +47,7 @@ internal static class ServerCommand
                 return 0;
             }
 
-            if (OpenSslLibrary.WhyMissing() is { } missing)
-            {
-                return Refuse(missing);
-            }
-
+            OpenSslLibrary.Require();
             file = flags.File;
             options = ServerOptionsReader.Read(flags);
         }

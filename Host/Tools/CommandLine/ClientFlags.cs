@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Tools.Output;
 
 namespace ActorEtcd.Host.Tools.CommandLine;
@@ -76,6 +77,11 @@ internal static class ClientFlags
         bool isDefault = certificate.Length + key.Length + roots.Length + serverName.Length > 0
             || !clearText
             || (skipsVerification && version.SkipVerifyImpliesTls);
+        if (isDefault)
+        {
+            OpenSslLibrary.Require();
+        }
+
         return isDefault || skipsVerification
             ? ClientTls.Load(certificate, key, roots, serverName, skipsVerification, isDefault)
             : null;
@@ -111,8 +117,17 @@ internal static class ClientFlags
         }
     }
 
-    private static ClientEndpoint EndpointOf(string text) => ClientEndpoint.TryParse(text)
-        ?? throw CtlException.BadArguments($"invalid endpoint \"{text}\": its path or host is empty or too long");
+    private static ClientEndpoint EndpointOf(string text)
+    {
+        var endpoint = ClientEndpoint.TryParse(text)
+            ?? throw CtlException.BadArguments($"invalid endpoint \"{text}\": its path or host is empty or too long");
+        if (endpoint.IsSecure == true)
+        {
+            OpenSslLibrary.Require();
+        }
+
+        return endpoint;
+    }
 
     private static void PrintFlags(CtlContext context)
     {

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Ctl.V2;
 using ActorEtcd.Host.Tools.Output;
@@ -56,8 +57,8 @@ internal static class CtlTool
             case CtlException rejection:
                 console.Error.WriteLine($"Error: {rejection.Describe(console.ErrorIsTerminal())}");
                 return rejection.ExitCode;
-            case ClientRpcException refused:
-                console.Error.WriteLine($"Error: {refused.Message}");
+            case ClientRpcException or ConfigException:
+                console.Error.WriteLine($"Error: {failure.Message}");
                 return CtlExit.Error;
             default:
                 console.Error.WriteLine($"Error: {failure.GetType().Name}: {failure.Message}");

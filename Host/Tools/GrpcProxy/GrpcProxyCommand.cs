@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Server;
@@ -29,6 +30,7 @@ internal static class GrpcProxyCommand
                 return 0;
             }
 
+            OpenSslLibrary.Require();
             using var log = new LogWriter(
                 Console.OpenStandardError(), flags.Switch("debug") ? LogSeverity.Debug : LogSeverity.Info, json: true, TimeProvider.System);
             var options = GrpcProxyOptionsReader.Read(flags, warning => log.Write(LogSeverity.Warn, "grpc-proxy", warning));

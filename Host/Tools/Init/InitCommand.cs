@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence;
 
@@ -93,6 +94,7 @@ internal static class InitCommand
                 .Select(static flag => $"\n  --{flag.Name} '{flag.Default}'\n      {flag.Help}"));
         }
 
+        OpenSslLibrary.Require();
         var root = flags.TextOrNull("out") ?? throw new ConfigException("give the cluster's folder as --out DIR");
         var days = (int)flags.Number("days", min: 1, max: CertificateAuthority.LifetimeDays);
         var tasks = new InitTasks(new ClusterFolder(root, now, days) { Names = new(flags.List("san")) });

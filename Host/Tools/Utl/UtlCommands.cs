@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Member.Import;
@@ -33,6 +34,8 @@ internal static class UtlCommands
     /// <summary>Reads <see cref="UtlFlags.Restore"/>.</summary>
     public static RestoreOptions RestoreOptionsOf(UtlArguments arguments, string source)
     {
+        // The new cluster's ids are hashes.
+        OpenSslLibrary.Require();
         var flags = arguments.Flags;
         var bump = flags.Number("bump-revision", max: long.MaxValue / 2);
         if (bump > 0 != flags.Switch("mark-compacted"))

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Client.Tls.Platform;
@@ -14,6 +15,16 @@ internal sealed record OpenSslLibrary(nint Ssl, nint Crypto)
 
     /// <summary>Null off Linux, and with a version before 1.1.1 or an unknown one.</summary>
     public static OpenSslLibrary? InUse => Loaded.Value;
+
+    /// <summary>For the program alone: an application may have linked OpenSSL statically.</summary>
+    /// <exception cref="ConfigException">.NET will find no OpenSSL.</exception>
+    public static void Require()
+    {
+        if (WhyMissing() is { } missing)
+        {
+            throw new ConfigException(missing);
+        }
+    }
 
     /// <summary>What to install if .NET will find no OpenSSL, or null. It would abort at its first hash.</summary>
     public static string? WhyMissing()
