@@ -1,4 +1,5 @@
 """Members of etcd or ActorEtcd as processes on loopback, with mutual TLS, for the benchmarks beside this file."""
+import argparse
 import base64
 import contextlib
 import http.client
@@ -28,6 +29,12 @@ def free_ports(count):
     raise SystemExit("no free ports")
 
 
+def program(name):
+    if not (path := shutil.which(name)):
+        raise argparse.ArgumentTypeError(f"{name} is not a program")
+    return os.path.abspath(path)
+
+
 def encode(text):
     return base64.b64encode(text.encode()).decode()
 
@@ -35,16 +42,17 @@ def encode(text):
 class LocalCluster:
     """Up to three members. `tools` is a published actor-etcd, which supplies the clients."""
 
-    def __init__(self, server, tools, flags=(), client_tls=True):
+    def __init__(self, server, tools, flags=(), client_tls=True, peer_tls=True):
         self.server, self.tools, self.flags = server, tools, list(flags)
         self.home = tempfile.mkdtemp(prefix="actor-etcd-benchmark-")
         self.running = {}
         ports = free_ports(9)
         self.ports, self.spare_ports = ports[:3], ports[6:]
         self.urls = [f"{'https' if client_tls else 'http'}://127.0.0.1:{port}" for port in self.ports]
-        self.peer_urls = self.listen_peer_urls = [f"https://127.0.0.1:{port}" for port in ports[3:6]]
+        self.peer_urls = self.listen_peer_urls = [
+            f"{'https' if peer_tls else 'http'}://127.0.0.1:{port}" for port in ports[3:6]]
         self.client_flags = ["--cacert=ca.crt", "--cert=member.crt", "--key=member.key"] if client_tls else []
-        for prefix in ("peer-", "") if client_tls else ("peer-",):
+        for prefix in (prefix for prefix, has_tls in (("peer-", peer_tls), ("", client_tls)) if has_tls):
             self.flags += [f"--{prefix}{flag}" for flag in (
                 "cert-file=member.crt", "key-file=member.key", "trusted-ca-file=ca.crt", "client-cert-auth")]
         self._issue_certificates()
@@ -60,14 +68,19 @@ class LocalCluster:
     def path(self, name):
         return os.path.join(self.home, name)
 
-    def start(self, member, size=3, state="new", flags=(), launcher=()):
+    def identity(self, member, size=3):
+        """The flags that a server shares with its restore."""
         cluster = ",".join(f"m{other}={self.peer_urls[other]}" for other in range(size))
+        return [f"--name=m{member}", f"--data-dir=m{member}", f"--initial-cluster={cluster}",
+                f"--initial-advertise-peer-urls={self.peer_urls[member]}"]
+
+    def start(self, member, size=3, state="new", flags=(), launcher=()):
         with open(self.path(f"m{member}.log"), "a") as log:
             self.running[member] = subprocess.Popen(
-                [*launcher, self.server, f"--name=m{member}", f"--data-dir=m{member}", f"--initial-cluster={cluster}",
+                [*launcher, self.server, *self.identity(member, size),
                  f"--initial-cluster-state={state}", f"--listen-client-urls={self.urls[member]}",
                  f"--advertise-client-urls={self.urls[member]}", f"--listen-peer-urls={self.listen_peer_urls[member]}",
-                 f"--initial-advertise-peer-urls={self.peer_urls[member]}", *self.flags, *flags],
+                 *self.flags, *flags],
                 cwd=self.home, stdout=log, stderr=log)
 
     def kill(self, member):
@@ -101,17 +114,24 @@ class LocalCluster:
         return work()
 
     def post(self, member, path, body, timeout=3):
-        """One request to the JSON gateway, on a new connection in clear text."""
+        """One request to the JSON gateway."""
+        return json.loads(self._request(member, "POST", f"/v3/{path}", json.dumps(body).encode(), timeout))
+
+    def get(self, member, path, timeout=10):
+        return self._request(member, "GET", path, None, timeout).decode()
+
+    def _request(self, member, method, path, body, timeout):
+        """On a new connection in clear text."""
         try:
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.ports[member], timeout=timeout)) as link:
-                link.request("POST", f"/v3/{path}", json.dumps(body).encode())
+                link.request(method, path, body)
                 response = link.getresponse()
                 text = response.read()
         except (OSError, http.client.HTTPException) as error:
             raise RuntimeError(f"{path} failed: {error!r}") from error
         if response.status != 200:
             raise RuntimeError(f"{path} failed: {text[:200]}")
-        return json.loads(text)
+        return text
 
     def tls_context(self):
         context = ssl.create_default_context(cafile=self.path("ca.crt"))
@@ -146,11 +166,11 @@ class LocalCluster:
                 total += next(int(line.split()[1]) for line in status if line.startswith(f"{field}:"))
         return total * 1024 / 1e6 / len(self.running)
 
-    def run(self, command):
+    def run(self, command, with_stderr=False):
         done = subprocess.run(command, cwd=self.home, capture_output=True, text=True)
         if done.returncode:
             raise RuntimeError(f"{' '.join(command[:3])} failed: {done.stderr[-500:]}{done.stdout[-500:]}")
-        return done.stdout
+        return done.stdout + done.stderr if with_stderr else done.stdout
 
     def _issue_certificates(self):
         """RSA 2048, as kubeadm issues them."""

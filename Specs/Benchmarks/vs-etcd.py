@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Runs ActorEtcd and another server in turn on loopback, and prints a Markdown table of medians and ratios. Data goes to TMPDIR."""
 import argparse
-import os
-import shutil
 import signal
 import statistics
 import sys
@@ -10,6 +8,7 @@ import time
 
 from cases import catch_up, counts, failover, kubernetes, loads, onset, reconnect, rented, scale, stability, stalls, zones
 from contender import Contender
+from local_cluster import program
 
 CASES = {case.__name__: case for case in (
     loads.requests, loads.lists, loads.watch, loads.light, loads.memory, kubernetes.kubernetes, failover.failover,
@@ -17,12 +16,6 @@ CASES = {case.__name__: case for case in (
     zones.zones, onset.onset, stability.saturated, stability.throttled, stability.distant,
     scale.start, scale.keys, scale.burst, scale.watchers, scale.leases, scale.expiry,
     stalls.join, catch_up.catch_up, stalls.checkpoint, stalls.maintenance)}
-
-
-def program(name):
-    if not (path := shutil.which(name)):
-        raise argparse.ArgumentTypeError(f"{name} is not a program")
-    return os.path.abspath(path)
 
 
 def parse_options():

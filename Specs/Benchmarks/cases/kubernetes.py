@@ -35,12 +35,13 @@ def call(link, method, path, body=None):
 
 
 @contextlib.contextmanager
-def api_server(program, cluster, more_flags=()):
-    """Yields a function that connects to it."""
+def api_server(program, cluster, more_flags=(), store=None):
+    """Yields a function that connects to it. `store` is a URL in clear text, to use in place of the members'."""
+    members = f"""{','.join(cluster.urls[member] for member in cluster.running)} --etcd-compaction-interval=20s
+        --etcd-cafile=ca.crt --etcd-certfile=member.crt --etcd-keyfile=member.key"""
     port, context = free_ports(1)[0], cluster.tls_context()
     flags = f"""--bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port={port} --endpoint-reconciler-type=none
-        --etcd-servers={','.join(cluster.urls[member] for member in cluster.running)} --etcd-compaction-interval=20s
-        --etcd-cafile=ca.crt --etcd-certfile=member.crt --etcd-keyfile=member.key --client-ca-file=ca.crt --anonymous-auth=false
+        --etcd-servers={store or members} --client-ca-file=ca.crt --anonymous-auth=false
         --tls-cert-file=member.crt --tls-private-key-file=member.key --cert-dir=. --service-cluster-ip-range=10.96.0.0/24
         --service-account-key-file=member.crt --service-account-signing-key-file=member.key --service-account-issuer=https://127.0.0.1:{port}
         --disable-admission-plugins=ServiceAccount"""

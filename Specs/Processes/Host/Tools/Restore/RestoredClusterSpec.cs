@@ -167,7 +167,7 @@ public sealed class RestoredClusterSpec : IDisposable
     public async Task Benchmark_fills_its_table_for_a_directory_and_for_s3()
     {
         await using var script = ServerRun.Start(
-            new System.Diagnostics.ProcessStartInfo(Path.Combine(Repository.Root, "Specs/Benchmarks/backup.sh")),
+            new System.Diagnostics.ProcessStartInfo(Path.Combine(Repository.Root, "Specs/Benchmarks/backup.py")),
             [
                 "--quick", "--encrypt", "--ours", SpecEnvironment.ActorEtcdBinary ?? Path.Combine(AppContext.BaseDirectory, "actor-etcd"),
                 "--etcd", EtcdProcess.Binary, "--etcdctl", Etcdctl.Binary, "--rclone", CondaPackage.Program("rclone", "rclone"),

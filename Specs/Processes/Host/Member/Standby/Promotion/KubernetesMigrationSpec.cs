@@ -6,24 +6,24 @@ using Xunit.Abstractions;
 
 namespace ActorEtcd.Specs.Processes.Host.Member.Standby.Promotion;
 
-/// <summary>Runs <c>Specs/Benchmarks/migrate.sh</c>. It prints the write pause, which only an idle machine can judge.</summary>
+/// <summary>Runs <c>Specs/Benchmarks/migrate.py</c>. It prints the write pause, which only an idle machine can judge.</summary>
 public sealed class KubernetesMigrationSpec(ITestOutputHelper output)
 {
     [LongFact]
     public async Task Api_server_that_moves_from_etcd_under_load_loses_no_write_lock_or_event()
     {
-        var start = new ProcessStartInfo(Path.Combine(Repository.Root, "Specs", "Benchmarks", "migrate.sh"))
+        var start = new ProcessStartInfo(Path.Combine(Repository.Root, "Specs", "Benchmarks", "migrate.py"))
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            Environment =
+            ArgumentList =
             {
-                ["BIN"] = SpecEnvironment.ActorEtcdBinary ?? Path.Combine(AppContext.BaseDirectory, "actor-etcd"),
-                ["ETCD"] = EtcdProcess.Binary,
-                ["KUBE_APISERVER"] = CondaPackage.Program("kubernetes-server=1.34", "kube-apiserver"),
-                ["OBJECTS"] = "200",
-                [FreePorts.ScriptVariable] = FreePorts.BlockForScript(),
+                "--ours", SpecEnvironment.ActorEtcdBinary ?? Path.Combine(AppContext.BaseDirectory, "actor-etcd"),
+                "--etcd", EtcdProcess.Binary,
+                "--kube-apiserver", CondaPackage.Program("kubernetes-server=1.34", "kube-apiserver"),
+                "--objects", "200",
             },
+            Environment = { [FreePorts.ScriptVariable] = FreePorts.BlockForScript() },
         };
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
         {
