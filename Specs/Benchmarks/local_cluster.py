@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -39,13 +40,72 @@ def encode(text):
     return base64.b64encode(text.encode()).decode()
 
 
-class LocalCluster:
+class Processes:
+    """Servers with a directory of their own. Each has a number, and its log is m<number>.log there."""
+
+    def __init__(self):
+        self.home = tempfile.mkdtemp(prefix="actor-etcd-benchmark-")
+        self.running = {}
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.kill_all()
+        shutil.rmtree(self.home)
+
+    def path(self, name):
+        return os.path.join(self.home, name)
+
+    def launch(self, member, command, variables=()):
+        with open(self.path(f"m{member}.log"), "a") as log:
+            self.running[member] = subprocess.Popen(
+                command, cwd=self.home, env={**os.environ, **dict(variables)}, stdout=log, stderr=log)
+
+    def kill(self, member, how=signal.SIGKILL, seconds=None):
+        process = self.running.pop(member)
+        process.send_signal(how)
+        try:
+            process.wait(seconds)
+        finally:
+            process.kill()
+
+    def kill_all(self):
+        for member in list(self.running):
+            self.kill(member)
+
+    def check_running(self):
+        for member, process in list(self.running.items()):
+            if process.poll() is not None:
+                raise SystemExit(f"m{member} has exited with {process.returncode}: {self.log(f'm{member}')[-2000:]}")
+
+    def retry(self, work, seconds=120, pause=0.1):
+        """Repeats `work` while it raises RuntimeError, unless a member has exited."""
+        deadline = time.monotonic() + seconds
+        while time.monotonic() < deadline:
+            with contextlib.suppress(RuntimeError):
+                return work()
+            self.check_running()
+            time.sleep(pause)
+        return work()
+
+    def log(self, name):
+        with open(self.path(f"{name}.log")) as log:
+            return log.read()
+
+    def run(self, command, with_stderr=False):
+        done = subprocess.run(command, cwd=self.home, capture_output=True, text=True)
+        if done.returncode:
+            raise RuntimeError(f"{' '.join(command[:3])} failed: {done.stderr[-500:]}{done.stdout[-500:]}")
+        return done.stdout + done.stderr if with_stderr else done.stdout
+
+
+class LocalCluster(Processes):
     """Up to three members. `tools` is a published actor-etcd, which supplies the clients."""
 
     def __init__(self, server, tools, flags=(), client_tls=True, peer_tls=True):
+        super().__init__()
         self.server, self.tools, self.flags = server, tools, list(flags)
-        self.home = tempfile.mkdtemp(prefix="actor-etcd-benchmark-")
-        self.running = {}
         ports = free_ports(9)
         self.ports, self.spare_ports = ports[:3], ports[6:]
         self.urls = [f"{'https' if client_tls else 'http'}://127.0.0.1:{port}" for port in self.ports]
@@ -57,17 +117,6 @@ class LocalCluster:
                 "cert-file=member.crt", "key-file=member.key", "trusted-ca-file=ca.crt", "client-cert-auth")]
         self._issue_certificates()
 
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        for member in list(self.running):
-            self.kill(member)
-        shutil.rmtree(self.home)
-
-    def path(self, name):
-        return os.path.join(self.home, name)
-
     def identity(self, member, size=3):
         """The flags that a server shares with its restore."""
         cluster = ",".join(f"m{other}={self.peer_urls[other]}" for other in range(size))
@@ -75,18 +124,10 @@ class LocalCluster:
                 f"--initial-advertise-peer-urls={self.peer_urls[member]}"]
 
     def start(self, member, size=3, state="new", flags=(), launcher=()):
-        with open(self.path(f"m{member}.log"), "a") as log:
-            self.running[member] = subprocess.Popen(
-                [*launcher, self.server, *self.identity(member, size),
-                 f"--initial-cluster-state={state}", f"--listen-client-urls={self.urls[member]}",
-                 f"--advertise-client-urls={self.urls[member]}", f"--listen-peer-urls={self.listen_peer_urls[member]}",
-                 *self.flags, *flags],
-                cwd=self.home, stdout=log, stderr=log)
-
-    def kill(self, member):
-        process = self.running.pop(member)
-        process.kill()
-        process.wait()
+        self.launch(member, [
+            *launcher, self.server, *self.identity(member, size), f"--initial-cluster-state={state}",
+            f"--listen-client-urls={self.urls[member]}", f"--advertise-client-urls={self.urls[member]}",
+            f"--listen-peer-urls={self.listen_peer_urls[member]}", *self.flags, *flags])
 
     def command(self, tool, arguments, members):
         endpoints = ",".join(self.urls[member] for member in (self.running if members is None else members))
@@ -100,18 +141,6 @@ class LocalCluster:
 
     def await_ready(self, members=None):
         self.retry(lambda: self.run(self.command("bench", "ready --timeout 10", members)), seconds=3600)
-
-    def retry(self, work, seconds=120, pause=0.1):
-        """Repeats `work` while it raises RuntimeError, unless a member has exited."""
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline:
-            with contextlib.suppress(RuntimeError):
-                return work()
-            for member, process in self.running.items():
-                if process.poll() is not None:
-                    raise SystemExit(f"m{member} has exited: {self.log(f'm{member}')[-2000:]}")
-            time.sleep(pause)
-        return work()
 
     def post(self, member, path, body, timeout=3):
         """One request to the JSON gateway."""
@@ -139,10 +168,6 @@ class LocalCluster:
         context.load_cert_chain(self.path("member.crt"), self.path("member.key"))
         return context
 
-    def log(self, name):
-        with open(self.path(f"{name}.log")) as log:
-            return log.read()
-
     def statuses(self):
         return {self.urls.index(entry["Endpoint"]): entry["Status"] for entry in json.loads(self.ctl("endpoint status -w json"))}
 
@@ -165,12 +190,6 @@ class LocalCluster:
             with open(f"/proc/{process.pid}/status") as status:
                 total += next(int(line.split()[1]) for line in status if line.startswith(f"{field}:"))
         return total * 1024 / 1e6 / len(self.running)
-
-    def run(self, command, with_stderr=False):
-        done = subprocess.run(command, cwd=self.home, capture_output=True, text=True)
-        if done.returncode:
-            raise RuntimeError(f"{' '.join(command[:3])} failed: {done.stderr[-500:]}{done.stdout[-500:]}")
-        return done.stdout + done.stderr if with_stderr else done.stdout
 
     def _issue_certificates(self):
         """RSA 2048, as kubeadm issues them."""

@@ -17,16 +17,15 @@ import signal
 import ssl
 import subprocess
 import sys
-import tempfile
 import time
 from pathlib import Path
 
 from churn import Churn
 from levelling import SAMPLES_MIN, Slack, check_planted_series, levels, levels_off
-from local_cluster import free_ports
+from local_cluster import Processes, free_ports
 
-MEMBERS = SURVIVOR, *OTHERS = "m1", "m2", "m3"
-SAMPLE_SECONDS, AWAY_SECONDS, READY_SECONDS = 5, 5, 120
+MEMBERS = SURVIVOR, *OTHERS = 1, 2, 3
+SAMPLE_SECONDS, AWAY_SECONDS, READY_SECONDS, RETRY_SECONDS = 5, 5, 120, 0.5
 FAILED_SHARE_MAX = 0.25
 
 # Half an hour lies between the levels that are compared, so anything that each fault leaves behind exceeds these.
@@ -50,82 +49,55 @@ def files_and_megabytes(directory):
     return len(sizes), sum(sizes) / 1e6
 
 
-class Cluster:
+class Cluster(Processes):
     """Follows the steps that 'init' prints, with a directory in place of each host."""
 
-    def __init__(self, program, home):
-        self.program, self.home, self.running, self._state = program, home, {}, "new"
-        self.backup = f"file://{home}/backup"
+    def __init__(self, program):
+        super().__init__()
+        self.program, self._state = program, "new"
+        self.backup = f"file://{self.path('backup')}"
 
         # A member's peer port is the one after its client port.
         free = free_ports(20)
         self.ports = dict(zip(MEMBERS, (port for port in free if port % 2 == 0 and port + 1 in free)))
 
-    async def create(self):
-        await self.run("init", *(f"--member={name}=127.0.0.1:{port}" for name, port in self.ports.items()), "--out=.")
-        for name in MEMBERS:
-            self.start(name)
-        await self.await_healthy()
+    def create(self):
+        members = [f"--member=m{member}=127.0.0.1:{port}" for member, port in self.ports.items()]
+        self.run([self.program, "init", *members, "--out=."])
+        for member in MEMBERS:
+            self.start(member)
+        self.await_healthy()
         for command in ("user add root --no-password", "user grant-role root root", "auth enable"):
-            await self.ctl(command)
+            self.ctl(command)
         self._state = "existing"
 
-    def start(self, name):
-        settings = {key: value.replace("/etc/etcd", str(self.home / name))
-                    for key, value in variables_in(self.home / name / "etcd.conf").items()}
-        settings.update(ETCD_DATA_DIR=str(self.data_of(name)), ETCD_INITIAL_CLUSTER_STATE=self._state,
+    def start(self, member):
+        folder = Path(self.path(f"m{member}"))
+        settings = {key: value.replace("/etc/etcd", str(folder))
+                    for key, value in variables_in(folder / "etcd.conf").items()}
+        settings.update(ETCD_DATA_DIR=self.data_of(member), ETCD_INITIAL_CLUSTER_STATE=self._state,
                         ETCD_BACKUP_URL=self.backup, ETCD_BACKUP_RETENTION="1m")
-        with open(self.home / f"{name}.log", "a") as log:
-            self.running[name] = subprocess.Popen(
-                [self.program], env={**os.environ, **settings}, stdout=log, stderr=log)
+        self.launch(member, [self.program], settings)
 
-    async def stop(self, name, how):
-        process = self.running.pop(name)
-        process.send_signal(how)
-        await asyncio.to_thread(process.wait, READY_SECONDS)
-
-    def close(self):
-        for process in self.running.values():
-            process.kill()
-            process.wait()
-
-    def data_of(self, name):
-        return self.home / f"{name}.etcd"
+    def data_of(self, member):
+        return self.path(f"m{member}.etcd")
 
     def tls_context(self):
-        context = ssl.create_default_context(cafile=self.home / "admin/ca.pem")
-        context.load_cert_chain(self.home / "admin/client.pem", self.home / "admin/client-key.pem")
+        context = ssl.create_default_context(cafile=self.path("admin/ca.pem"))
+        context.load_cert_chain(self.path("admin/client.pem"), self.path("admin/client-key.pem"))
         context.set_alpn_protocols(["h2"])
         return context
 
-    async def run(self, *arguments):
-        done = await asyncio.to_thread(
-            subprocess.run, [self.program, *arguments], cwd=self.home, capture_output=True, text=True)
-        if done.returncode:
-            raise RuntimeError(f"{' '.join(arguments[:3])} failed: {done.stderr[-500:]}{done.stdout[-500:]}")
-        return done.stdout
+    def ctl(self, command, members=MEMBERS):
+        endpoints = ",".join(f"https://127.0.0.1:{self.ports[member]}" for member in members)
+        return self.run([self.program, "ctl", *command.split(), f"--endpoints={endpoints}", "--command-timeout=30s",
+                         "--cacert=admin/ca.pem", "--cert=admin/client.pem", "--key=admin/client-key.pem"])
 
-    async def ctl(self, command, members=MEMBERS):
-        endpoints = ",".join(f"https://127.0.0.1:{self.ports[name]}" for name in members)
-        return await self.run("ctl", *command.split(), f"--endpoints={endpoints}", "--command-timeout=30s",
-                              "--cacert=admin/ca.pem", "--cert=admin/client.pem", "--key=admin/client-key.pem")
+    def retry_ctl(self, command, members=MEMBERS):
+        self.retry(lambda: self.ctl(command, members), READY_SECONDS, RETRY_SECONDS)
 
-    async def retry(self, work):
-        deadline = time.monotonic() + READY_SECONDS
-        while time.monotonic() < deadline:
-            self.check_running()
-            with contextlib.suppress(RuntimeError):
-                return await work()
-            await asyncio.sleep(0.5)
-        return await work()
-
-    async def await_healthy(self):
-        await self.retry(lambda: self.ctl("endpoint health"))
-
-    def check_running(self):
-        for name, process in self.running.items():
-            if process.poll() is not None:
-                raise ChildProcessError(f"{name} has exited with {process.returncode}")
+    def await_healthy(self):
+        self.retry_ctl("endpoint health")
 
 
 class Faults:
@@ -140,36 +112,36 @@ class Faults:
         began = time.monotonic()
         for number, kind in zip(range(count), rounds):
             await asyncio.sleep(began + (number + 0.5) * every - time.monotonic())
-            name = self._random.choice(MEMBERS if kind in (self.pause, self.move_leader) else OTHERS)
-            print(f"fault: {kind.__name__} {SURVIVOR if kind == self.maintain else name}", flush=True)
-            await kind(name)
-            await self._cluster.await_healthy()
+            member = self._random.choice(MEMBERS if kind in (self.pause, self.move_leader) else OTHERS)
+            print(f"fault: {kind.__name__} m{SURVIVOR if kind == self.maintain else member}", flush=True)
+            await asyncio.to_thread(kind, member)
+            await asyncio.to_thread(self._cluster.await_healthy)
 
-    async def kill(self, name, how=signal.SIGKILL):
-        await self._cluster.stop(name, how)
-        await asyncio.sleep(AWAY_SECONDS)
-        self._cluster.start(name)
+    def kill(self, member, how=signal.SIGKILL):
+        self._cluster.kill(member, how, READY_SECONDS)
+        time.sleep(AWAY_SECONDS)
+        self._cluster.start(member)
 
-    async def terminate(self, name):
-        await self.kill(name, signal.SIGTERM)
+    def terminate(self, member):
+        self.kill(member, signal.SIGTERM)
 
-    async def replace_disk(self, name):
-        await self._cluster.stop(name, signal.SIGKILL)
-        await asyncio.to_thread(shutil.rmtree, self._cluster.data_of(name))
-        self._cluster.start(name)
+    def replace_disk(self, member):
+        self._cluster.kill(member)
+        shutil.rmtree(self._cluster.data_of(member))
+        self._cluster.start(member)
 
-    async def pause(self, name):
-        self._cluster.running[name].send_signal(signal.SIGSTOP)
-        await asyncio.sleep(AWAY_SECONDS)
-        self._cluster.running[name].send_signal(signal.SIGCONT)
+    def pause(self, member):
+        self._cluster.running[member].send_signal(signal.SIGSTOP)
+        time.sleep(AWAY_SECONDS)
+        self._cluster.running[member].send_signal(signal.SIGCONT)
 
-    async def move_leader(self, name):
-        status = json.loads(await self._cluster.ctl("endpoint status -w json", [name]))[0]["Status"]
-        await self._cluster.retry(lambda: self._cluster.ctl(f"move-leader {status['header']['member_id']:x}"))
+    def move_leader(self, member):
+        status = json.loads(self._cluster.ctl("endpoint status -w json", [member]))[0]["Status"]
+        self._cluster.retry_ctl(f"move-leader {status['header']['member_id']:x}")
 
-    async def maintain(self, _):
+    def maintain(self, _):
         for command in ("snapshot save snapshot.db", "defrag"):
-            await self._cluster.retry(lambda: self._cluster.ctl(command, [SURVIVOR]))
+            self._cluster.retry_ctl(command, [SURVIVOR])
 
 
 async def sample(cluster, churn, count):
@@ -186,14 +158,14 @@ async def sample(cluster, churn, count):
         rows.append([
             int(status["RssAnon"].split()[0]) * 1024 / 1e6, len((process / "maps").read_text().splitlines()),
             len(os.listdir(process / "fd")), int(status["Threads"]), *files_and_megabytes(cluster.data_of(SURVIVOR)),
-            *files_and_megabytes(cluster.home / "backup"), 1000 * latencies[len(latencies) * 99 // 100]])
+            *files_and_megabytes(cluster.path("backup")), 1000 * latencies[len(latencies) * 99 // 100]])
         if number % max(1, count // 60) == 0:
             print(f"{number * SAMPLE_SECONDS:6}" + "".join(f"{value:13.0f}" for value in rows[-1]), flush=True)
     return dict(zip(SLACKS, zip(*rows)))
 
 
-async def compare_members(cluster):
-    hashes = [entry["HashKV"] for entry in json.loads(await cluster.ctl("endpoint hashkv -w json"))]
+def compare_members(cluster):
+    hashes = [entry["HashKV"] for entry in json.loads(cluster.ctl("endpoint hashkv -w json"))]
     if len({(each["header"]["revision"], each["hash"]) for each in hashes}) != 1:
         raise RuntimeError(f"the members differ: {hashes}")
 
@@ -216,7 +188,7 @@ def problems_of(series, churn):
 
 
 async def soak(cluster, options):
-    await cluster.create()
+    cluster.create()
     churn = Churn(list(cluster.ports.values()), cluster.tls_context(), options.seed)
     traffic = asyncio.create_task(churn.run())
     series, _ = await asyncio.gather(
@@ -225,12 +197,12 @@ async def soak(cluster, options):
     churn.is_over = True
     await traffic
     problems = list(problems_of(series, churn))
-    await cluster.retry(lambda: compare_members(cluster))
+    cluster.retry(lambda: compare_members(cluster), READY_SECONDS, RETRY_SECONDS)
 
     # Retention would delete what the verification reads.
-    for name in MEMBERS:
-        await cluster.stop(name, signal.SIGTERM)
-    await cluster.run("utl", "backup", "verify", cluster.backup)
+    for member in MEMBERS:
+        cluster.kill(member, signal.SIGTERM, READY_SECONDS)
+    cluster.run([cluster.program, "utl", "backup", "verify", cluster.backup])
     return problems
 
 
@@ -250,15 +222,16 @@ def main():
     check_planted_series()
     print(f"seed {options.seed}")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
-    home = Path(tempfile.mkdtemp(prefix="actor-etcd-soak-"))
-    with contextlib.closing(Cluster(os.path.abspath(options.ours), home)) as cluster:
-        try:
-            problems = asyncio.run(soak(cluster, options))
-        except (RuntimeError, ChildProcessError, subprocess.TimeoutExpired) as failure:
-            problems = [str(failure)]
+    cluster = Cluster(os.path.abspath(options.ours))
+    try:
+        problems = asyncio.run(soak(cluster, options))
+    except (RuntimeError, SystemExit, subprocess.TimeoutExpired) as failure:
+        problems = [str(failure)]
+    finally:
+        cluster.kill_all()
     if problems:
-        sys.exit("\n".join(["FAILED:", *problems, f"the logs and the data are in {home}"]))
-    shutil.rmtree(home)
+        sys.exit("\n".join(["FAILED:", *problems, f"the logs and the data are in {cluster.home}"]))
+    shutil.rmtree(cluster.home)
     print("everything levels off")
 
 
