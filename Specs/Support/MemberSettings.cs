@@ -66,4 +66,21 @@ internal sealed record MemberSettings
             InitialCluster = $"{name}=http://127.0.0.1:{peerPort}",
         };
     }
+
+    /// <summary>The same members as the founders of one cluster.</summary>
+    public static MemberSettings[] Together(params IEnumerable<MemberSettings> members)
+    {
+        MemberSettings[] all = [.. members];
+        return [.. all.Select(member => member with { InitialCluster = ListOf(all) })];
+    }
+
+    /// <summary>This member, as one that the running cluster of these peers has added.</summary>
+    public MemberSettings Joining(params IEnumerable<MemberSettings> peers) => this with
+    {
+        InitialCluster = ListOf(peers.Append(this)),
+        ExtraArguments = [.. ExtraArguments, "--initial-cluster-state", "existing"],
+    };
+
+    private static string ListOf(IEnumerable<MemberSettings> members)
+        => string.Join(',', members.Select(static member => $"{member.Name}={member.PeerUrl}"));
 }

@@ -16,7 +16,7 @@ namespace ActorEtcd.Specs.Processes.Chaos;
 /// Member processes that reach each other, and are reached by clients, through this process; each with a disk that can
 /// fail. A member has a place, which its successor takes when it is replaced.
 /// </summary>
-internal sealed class ChaosCluster : IAsyncDisposable
+internal sealed class ChaosCluster : ProcessCluster
 {
     public static readonly TimeSpan ElectionTimeout = TimeSpan.FromMilliseconds(500);
 
@@ -27,13 +27,11 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     private static readonly string[] JoinRefusals = ["cannot fetch cluster info from peer urls", "error validating peerURLs"];
 
-    private readonly TempDir _dir = new();
     private readonly MemberProcess[] _members;
     private readonly DiskFaults?[] _disks;
     private readonly TcpProxy[] _clientPorts;
     private readonly ChaosSettings _settings;
     private readonly ChaosTls? _tls;
-    private readonly List<MemberProcess> _gone = [];
     private readonly List<DiskFaults> _goneDisks = [];
     private readonly List<CpuQuota> _quotas = [];
     private readonly ImmutableDictionary<string, string> _variables;
@@ -47,13 +45,12 @@ internal sealed class ChaosCluster : IAsyncDisposable
         _members = new MemberProcess[settings.Members];
         _disks = new DiskFaults?[settings.Members];
         _clientPorts = new TcpProxy[settings.Members];
-        _tls = settings.PeerTls || settings.ClientTls ? new ChaosTls(_dir.Path) : null;
+        _tls = settings.PeerTls || settings.ClientTls ? new ChaosTls(Root) : null;
         Links.Members = () => [.. _members, .. _guests];
-        MemberSettings[] made = [.. Enumerable.Range(0, settings.Members).Select(Make)];
-        string initial = InitialCluster(made);
+        MemberSettings[] made = MemberSettings.Together(Enumerable.Range(0, settings.Members).Select(Make));
         for (int place = 0; place < made.Length; place++)
         {
-            Put(place, made[place] with { InitialCluster = initial });
+            Put(place, made[place]);
         }
     }
 
@@ -68,24 +65,15 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     public PeerLinks Links { get; } = new();
 
-    public string Logs => string.Join(
-        '\n', _members.Concat(_guests).Concat(_gone).Where(member => member != null).Select(member => $"===== {member.Settings.Name}\n{member.LogTail}"));
-
     public static async Task<ChaosCluster> StartAsync(ChaosSettings settings)
     {
         var cluster = new ChaosCluster(settings);
-        try
+        await cluster.StartOrDisposeAsync(async () =>
         {
             await cluster.StartAllAsync();
             settings.Machine?.CheckOpenSslOf(cluster.Members[0]);
-            return cluster;
-        }
-        catch (Exception failure)
-        {
-            string logs = cluster.Logs;
-            await cluster.DisposeAsync();
-            throw new InvalidOperationException($"cluster did not start: {failure.Message}\n{logs}", failure);
-        }
+        });
+        return cluster;
     }
 
     /// <summary>Connects past the proxy of the member's client port.</summary>
@@ -94,7 +82,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             "127.0.0.1", member.Settings.ListenClientPort, within, member.Settings.ClientTls, stop);
 
     /// <summary>A line of any present or former member that matches the pattern, or null.</summary>
-    public string? Logged(string pattern) => _members.Concat(_guests).Concat(_gone)
+    public string? Logged(string pattern) => Owned
         .SelectMany(static member => member.Log.Split('\n'))
         .FirstOrDefault(line => Regex.IsMatch(line, pattern));
 
@@ -180,7 +168,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     public MemberProcess MakeGuest()
     {
         int clientPort = FreePorts.Next();
-        var guest = MemberProcess.Of(SpecEnvironment.ServerUnderTest, Joining(Make($"guest-{_made}", clientPort, clientPort), _members));
+        var guest = Own(SpecEnvironment.ServerUnderTest, Joining(Make($"guest-{_made}", clientPort, clientPort), _members));
         _guests = _guests.Add(guest);
         return guest;
     }
@@ -188,7 +176,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Creates a second process of a member, with a copy of its directory and ports of its own. It dials over the member's links.</summary>
     public MemberProcess MakeClone(int place, string dataDir)
     {
-        var clone = MemberProcess.Of(SpecEnvironment.ServerUnderTest, _members[place].Settings with
+        var clone = Own(SpecEnvironment.ServerUnderTest, _members[place].Settings with
         {
             DataDir = dataDir,
             ClientPort = FreePorts.Next(),
@@ -204,7 +192,6 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>A guest or clone that has ended, or will not be started.</summary>
     public void Dismiss(MemberProcess guest)
     {
-        _gone.Add(guest);
         _guests = _guests.Remove(guest);
         if (_members.All(member => member.Settings.Name != guest.Settings.Name))
         {
@@ -223,10 +210,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     /// <summary>A member that has ended gets other flags for its next start.</summary>
     public MemberProcess Reconfigure(int place, MemberSettings settings)
-    {
-        _gone.Add(_members[place]);
-        return _members[place] = MemberProcess.Of(SpecEnvironment.ServerUnderTest, settings);
-    }
+        => _members[place] = Own(SpecEnvironment.ServerUnderTest, settings);
 
     /// <summary>A member without a directory finds its peers by its flags, and exits if they say that the cluster is new.</summary>
     public void UpdateInitialCluster(int place) => Reconfigure(place, Joining(_members[place].Settings, _members.Where((_, peer) => peer != place)));
@@ -235,7 +219,6 @@ internal sealed class ChaosCluster : IAsyncDisposable
     public void Replace(int place, MemberSettings successor)
     {
         Links.Forget(_members[place].Settings.Name);
-        _gone.Add(_members[place]);
         Directory.Delete(_members[place].Settings.DataDir, recursive: true);
         if (_disks[place] is { } disk)
         {
@@ -256,13 +239,8 @@ internal sealed class ChaosCluster : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
+    protected override ValueTask ReleaseAsync()
     {
-        foreach (MemberProcess member in _members.Concat(_guests).Concat(_gone).Where(member => member != null))
-        {
-            await member.DisposeAsync();
-        }
-
         _quotas.ForEach(static quota => quota.Dispose());
         Links.Dispose();
         _tls?.Dispose();
@@ -276,7 +254,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             disk?.Dispose();
         }
 
-        _dir.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     private static async Task<StatusResponse?> StatusAsync(MemberProcess member)
@@ -308,14 +286,8 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>What it wrote since its last start.</summary>
     private static string LastLaunchOf(MemberProcess member) => member.Log[Math.Max(0, member.Log.LastIndexOf("--- start of", StringComparison.Ordinal))..];
 
-    private static string InitialCluster(IEnumerable<MemberSettings> members) =>
-        string.Join(',', members.Select(member => $"{member.Name}={member.PeerUrl}"));
-
-    private static MemberSettings Joining(MemberSettings member, IEnumerable<MemberProcess> peers) => member with
-    {
-        InitialCluster = InitialCluster(peers.Select(peer => peer.Settings).Append(member)),
-        ExtraArguments = [.. member.ExtraArguments, "--initial-cluster-state", "existing"],
-    };
+    private static MemberSettings Joining(MemberSettings member, IEnumerable<MemberProcess> peers)
+        => member.Joining(peers.Select(static peer => peer.Settings));
 
     /// <summary>Settings of a member that has never run; the client port of its place stays, the others are new.</summary>
     private MemberSettings Make(int place)
@@ -335,7 +307,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         var settings = new MemberSettings
         {
             Name = name,
-            DataDir = Path.Combine(_dir.Path, name + ".etcd"),
+            DataDir = Path.Combine(Root, name + ".etcd"),
             ClientPort = port,
             ListenClientPort = clientPort,
             PeerPort = peerPort,
@@ -372,8 +344,8 @@ internal sealed class ChaosCluster : IAsyncDisposable
     {
         bool hasDisk = !_settings.UsesDefaults
             && DiskFaults.IsAvailable && SpecEnvironment.ServerUnderTest == ServerKind.ActorEtcd;
-        _disks[place] = hasDisk ? new DiskFaults(_dir.Path, settings.Name, settings.DataDir) : null;
-        _members[place] = MemberProcess.Of(
+        _disks[place] = hasDisk ? new DiskFaults(Root, settings.Name, settings.DataDir) : null;
+        _members[place] = Own(
             SpecEnvironment.ServerUnderTest,
             _disks[place] is { } disk
                 ? settings with { Environment = _variables.AddRange(disk.Environment) }
@@ -402,7 +374,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     private string[] LogArguments(int bytes)
     {
-        string file = Path.Combine(_dir.Path, "log-files.conf");
+        string file = Path.Combine(Root, "log-files.conf");
         if (!File.Exists(file))
         {
             File.WriteAllText(file, string.Create(CultureInfo.InvariantCulture, $"akka.persistence.journal.etcd-wal.segment-bytes = {bytes}"));

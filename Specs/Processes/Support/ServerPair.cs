@@ -6,14 +6,20 @@ using Google.Protobuf;
 namespace ActorEtcd.Specs.Processes.Support;
 
 /// <summary>Two member processes on loopback, with etcd as their arbiter.</summary>
-internal sealed class ServerPair
+internal sealed class ServerPair : ProcessCluster
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
-    private ServerPair(MemberProcess arbiter, MemberProcess first, MemberProcess second, List<string> flags)
-        => (Arbiter, First, Second, Flags) = (arbiter, first, second, flags);
+    private ServerPair(string[] extraFlags)
+    {
+        Arbiter = Own(ServerKind.Etcd, MemberSettings.Alone(Root, "arbiter"));
+        Flags = [$"--arbiter={Arbiter.Settings.ClientUrl}/pairs", .. extraFlags];
+        var both = MemberSettings.Together(MemberSettings.Alone(Root, "m1"), MemberSettings.Alone(Root, "m2"));
+        First = Own(ServerKind.ActorEtcd, both[0] with { ExtraArguments = Flags });
+        Second = Own(ServerKind.ActorEtcd, both[1] with { ExtraArguments = Flags });
+    }
 
     public MemberProcess Arbiter { get; }
 
@@ -27,25 +33,14 @@ internal sealed class ServerPair
     /// <summary>Runs the body on a protected pair. If it fails, the members' logs become part of the message.</summary>
     public static async Task RunAsync(Func<ServerPair, Task> body, params string[] extraFlags)
     {
-        using var root = new TempDir();
-        await using var arbiter = MemberProcess.Of(ServerKind.Etcd, MemberSettings.Alone(root.Path, "arbiter"));
-        List<string> flags = [$"--arbiter={arbiter.Settings.ClientUrl}/pairs", .. extraFlags];
-        var (one, other) = (MemberSettings.Alone(root.Path, "m1"), MemberSettings.Alone(root.Path, "m2"));
-        var both = $"{one.InitialCluster},{other.InitialCluster}";
-        await using var first = new ActorEtcdProcess(one with { InitialCluster = both, ExtraArguments = flags });
-        await using var second = new ActorEtcdProcess(other with { InitialCluster = both, ExtraArguments = flags });
-        var pair = new ServerPair(arbiter, first, second, flags);
-        try
+        await using var pair = new ServerPair(extraFlags);
+        await pair.GuardAsync(async () =>
         {
-            await Task.WhenAll(arbiter.StartAndWaitAsync(), first.StartAndWaitAsync(), second.StartAndWaitAsync());
+            await StartTogetherAsync(pair.Owned);
             await pair.UntilProtectedAsync();
-            flags.Add("--initial-cluster-state=existing");
+            pair.Flags.Add("--initial-cluster-state=existing");
             await body(pair);
-        }
-        catch (Exception failure)
-        {
-            throw new InvalidOperationException($"{failure.Message}\n{first.LogTail}\n{second.LogTail}", failure);
-        }
+        });
     }
 
     /// <summary>Waits until the response at that path, whatever its status, contains the text.</summary>

@@ -6,26 +6,19 @@ using ActorEtcd.Specs.Support;
 namespace ActorEtcd.Specs.Processes.Support;
 
 /// <summary>Three member processes on loopback with a directory of their own.</summary>
-internal sealed class ThreeNodeCluster : IAsyncDisposable
+internal sealed class ThreeNodeCluster : ProcessCluster
 {
     private static readonly TimeSpan LeaderWithin = TimeSpan.FromSeconds(90);
 
-    private readonly TempDir _dir = new();
-
     private ThreeNodeCluster(ServerKind kind, Func<MemberSettings, MemberSettings> adapt, IReadOnlyList<string> extraArguments)
     {
-        string[] names = ["infra0", "infra1", "infra2"];
-        int[] peerPorts = [.. names.Select(_ => FreePorts.Next())];
-        string initial = string.Join(',', names.Zip(peerPorts, (name, port) => $"{name}=http://127.0.0.1:{port}"));
-        Members = [.. names.Zip(peerPorts, (name, port) => MemberProcess.Of(kind, adapt(new MemberSettings
-        {
-            Name = name,
-            DataDir = Path.Combine(_dir.Path, name + ".etcd"),
-            ClientPort = FreePorts.Next(),
-            PeerPort = port,
-            InitialCluster = initial,
-            ExtraArguments = extraArguments,
-        })))];
+        var founders = MemberSettings.Together(Enumerable.Range(0, 3).Select(number =>
+            MemberSettings.Alone(Root, $"infra{number}") with
+            {
+                DataDir = Path.Combine(Root, $"infra{number}.etcd"),
+                ExtraArguments = extraArguments,
+            }));
+        Members = [.. founders.Select(settings => Own(kind, adapt(settings)))];
     }
 
     public IReadOnlyList<MemberProcess> Members { get; }
@@ -45,29 +38,18 @@ internal sealed class ThreeNodeCluster : IAsyncDisposable
         ServerKind kind, Func<MemberSettings, MemberSettings> adapt, Action<ThreeNodeCluster> beforeStart, params string[] extraArguments)
     {
         var cluster = new ThreeNodeCluster(kind, adapt, extraArguments);
-        try
+        await cluster.StartOrDisposeAsync(() =>
         {
             beforeStart(cluster);
-            await cluster.StartAllAsync();
-            return cluster;
-        }
-        catch (Exception failure)
-        {
-            string log = cluster.Log();
-            await cluster.DisposeAsync();
-            throw new InvalidOperationException($"cluster did not start: {failure.Message}\n{log}", failure);
-        }
+            return cluster.StartAllAsync();
+        });
+        return cluster;
     }
 
     /// <summary>Starts the members that are not running and waits until all are ready.</summary>
     public async Task StartAllAsync()
     {
-        foreach (MemberProcess member in Members.Where(member => !member.IsRunning))
-        {
-            member.Start();
-        }
-
-        await Task.WhenAll(Members.Select(member => member.WaitUntilReadyAsync()));
+        await StartTogetherAsync(Members);
         foreach (MemberProcess member in Members)
         {
             await Poll.UntilAsync($"{member.Settings.Name} to know of all where clients find them", LeaderWithin, () => KnowsAllAsync(member));
@@ -111,33 +93,5 @@ internal sealed class ThreeNodeCluster : IAsyncDisposable
     {
         MemberProcess leader = await LeaderAsync();
         return Members.First(member => member.IsRunning && member != leader);
-    }
-
-    /// <summary>Runs the body of a spec; if it fails, the members' logs become part of the message.</summary>
-    public async Task GuardAsync(Func<Task> body)
-    {
-        try
-        {
-            await body();
-        }
-        catch (Exception failure)
-        {
-            throw new InvalidOperationException($"{failure.Message}\n{Log()}", failure);
-        }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (MemberProcess member in Members)
-        {
-            await member.DisposeAsync();
-        }
-
-        _dir.Dispose();
-    }
-
-    private string Log()
-    {
-        return string.Join('\n', Members.Select(member => $"===== {member.Settings.Name}\n{member.LogTail}"));
     }
 }

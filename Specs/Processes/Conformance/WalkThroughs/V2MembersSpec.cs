@@ -62,11 +62,9 @@ public sealed class V2MembersSpec
         Assert.Contains("ETCD_NAME=\"etcd4\"", added, StringComparison.Ordinal);
         Assert.Contains("ETCD_INITIAL_CLUSTER_STATE=\"existing\"", added, StringComparison.Ordinal);
         Assert.Contains("[unstarted]", await V2Shell.TypeAsync(first, "etcdctl member list"), StringComparison.Ordinal);
-        string initial = string.Join(
-            ',', cluster.Members.Select(static member => member.Settings).Append(settings).Select(static member => $"{member.Name}={member.PeerUrl}"));
         await using MemberProcess fourth = MemberProcess.Of(
             SpecEnvironment.ServerUnderTest,
-            settings with { InitialCluster = initial, ExtraArguments = ["--initial-cluster-state", "existing"] });
+            settings.Joining(cluster.Members.Select(static member => member.Settings)));
         await fourth.StartAndWaitAsync();
         Assert.Equal("value", await V2Shell.TypeAsync(fourth, "etcdctl get --quorum kept"));
         await HealthyAsync(first);

@@ -111,20 +111,15 @@ public sealed class FullDiskSpec : IDisposable
     {
         string hocon = Path.Combine(_dir.Path, "small.conf");
         await File.WriteAllTextAsync(hocon, "akka.persistence.journal.etcd-wal.segment-bytes = 65536", Encoding.UTF8);
-        int[] peerPorts = [.. Enumerable.Range(0, count).Select(static _ => FreePorts.Next())];
-        string initial = string.Join(',', peerPorts.Select(static (port, place) => $"m{place}=http://127.0.0.1:{port}"));
-        for (int place = 0; place < count; place++)
+        var alone = Enumerable.Range(0, count).Select(place => MemberSettings.Alone(_dir.Path, $"m{place}"));
+        foreach (var founder in MemberSettings.Together(alone))
         {
-            string data = Path.Combine(_dir.Path, $"m{place}.etcd");
-            _disks.Add(new DiskFaults(_dir.Path, $"m{place}", data));
-            _members.Add(MemberProcess.Of(ServerKind.ActorEtcd, new MemberSettings
+            string data = $"{founder.DataDir}.etcd";
+            _disks.Add(new DiskFaults(_dir.Path, founder.Name, data));
+            _members.Add(MemberProcess.Of(ServerKind.ActorEtcd, founder with
             {
-                Name = $"m{place}",
                 DataDir = data,
-                ClientPort = FreePorts.Next(),
-                PeerPort = peerPorts[place],
-                InitialCluster = initial,
-                Environment = _disks[place].Environment,
+                Environment = _disks[^1].Environment,
                 ExtraArguments = ["--hocon-file", hocon, "--snapshot-count", "60"],
             }));
         }

@@ -10,7 +10,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Processes.Host.Cluster;
 
 /// <summary>A cluster of processes whose membership is changed with the real etcdctl.</summary>
-internal sealed class GrowingCluster : IAsyncDisposable
+internal sealed class GrowingCluster : ProcessCluster
 {
     /// <summary>The health interval of 5 s has to pass between two changes, on a machine that may be busy.</summary>
     private static readonly TimeSpan ChangeWithin = TimeSpan.FromSeconds(120);
@@ -18,9 +18,6 @@ internal sealed class GrowingCluster : IAsyncDisposable
     /// <summary>Errors that mean an earlier attempt succeeded but its response was lost.</summary>
     private static readonly string[] MadeBefore =
         ["etcdserver: Peer URLs already exists", "etcdserver: member not found", "etcdserver: can only promote a learner member"];
-
-    private readonly TempDir _dir = new();
-    private readonly List<MemberProcess> _all = [];
 
     /// <summary>The current members, in joining order.</summary>
     public ImmutableList<MemberProcess> Members { get; private set; } = [];
@@ -30,15 +27,15 @@ internal sealed class GrowingCluster : IAsyncDisposable
     public static async Task<GrowingCluster> StartAsync(params string[] extraArguments)
     {
         var cluster = new GrowingCluster();
-        var first = MemberSettings.Alone(cluster._dir.Path, "m0") with { ExtraArguments = extraArguments };
-        await cluster.Own(first).StartAndWaitAsync();
+        var first = MemberSettings.Alone(cluster.Root, "m0") with { ExtraArguments = extraArguments };
+        await cluster.StartOrDisposeAsync(cluster.Enlist(first).StartAndWaitAsync);
         return cluster;
     }
 
     /// <summary>Adds a member as its operator would, and waits until it serves.</summary>
     public async Task<MemberProcess> AddAsync(bool asLearner = false)
     {
-        var settings = MemberSettings.Alone(_dir.Path, $"m{_all.Count}");
+        var settings = MemberSettings.Alone(Root, $"m{Owned.Count}");
         string[] arguments = ["member", "add", settings.Name, "--peer-urls=" + settings.PeerUrl];
         await ChangeAsync(asLearner ? [.. arguments, "--learner"] : arguments);
         return await JoinAsync(settings, waits: !asLearner);
@@ -46,12 +43,7 @@ internal sealed class GrowingCluster : IAsyncDisposable
 
     public async Task<MemberProcess> JoinAsync(MemberSettings settings, bool waits)
     {
-        var members = Members.Select(member => member.Settings).Append(settings);
-        var joining = Own(settings with
-        {
-            InitialCluster = string.Join(',', members.Select(member => $"{member.Name}={member.PeerUrl}")),
-            ExtraArguments = ["--initial-cluster-state", "existing"],
-        });
+        var joining = Enlist(settings.Joining(Members.Select(static member => member.Settings)));
         joining.Start();
         if (waits)
         {
@@ -122,33 +114,9 @@ internal sealed class GrowingCluster : IAsyncDisposable
                 : throw new InvalidOperationException($"lacks {lacking.Length}: {string.Join(", ", lacking.Take(10))}");
         });
 
-    public async Task GuardAsync(Func<Task> body)
+    private MemberProcess Enlist(MemberSettings settings)
     {
-        try
-        {
-            await body();
-        }
-        catch (Exception failure)
-        {
-            string logs = string.Join('\n', _all.Select(member => $"===== {member.Settings.Name}\n{member.LogTail}"));
-            throw new InvalidOperationException($"{failure.Message}\n{logs}", failure);
-        }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (MemberProcess member in _all)
-        {
-            await member.DisposeAsync();
-        }
-
-        _dir.Dispose();
-    }
-
-    private MemberProcess Own(MemberSettings settings)
-    {
-        var member = MemberProcess.Of(SpecEnvironment.ServerUnderTest, settings);
-        _all.Add(member);
+        var member = Own(SpecEnvironment.ServerUnderTest, settings);
         Members = Members.Add(member);
         return member;
     }

@@ -30,11 +30,7 @@ internal sealed class Workload
     }
 
     public static MemberProcess[] ClusterOf(IEnumerable<MemberSettings> members)
-    {
-        var all = members.ToArray();
-        var initial = string.Join(',', all.Select(static member => member.InitialCluster));
-        return [.. all.Select(member => new ActorEtcdProcess(member with { InitialCluster = initial }))];
-    }
+        => [.. MemberSettings.Together(members).Select(static member => new ActorEtcdProcess(member))];
 
     public static async Task<TResponse> CallAsync<TRequest, TResponse>(MemberProcess member, GrpcMethod<TRequest, TResponse> method, TRequest request)
     {

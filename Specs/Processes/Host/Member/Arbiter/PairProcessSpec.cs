@@ -213,10 +213,9 @@ public sealed class PairProcessSpec
     private static async Task<MemberProcess> JoinAsync(ServerPair pair, string name, params MemberProcess[] voters)
     {
         var settings = MemberSettings.Alone(Path.GetDirectoryName(pair.First.Settings.DataDir)!, name);
-        var all = voters.Select(static voter => voter.Settings).Append(settings);
-        var cluster = string.Join(',', all.Select(static member => $"{member.Name}={member.PeerUrl}"));
         await CtlAsync(pair.First, $"member add {name} --learner --peer-urls={settings.PeerUrl}");
-        var joiner = new ActorEtcdProcess(settings with { InitialCluster = cluster, ExtraArguments = pair.Flags });
+        var joining = settings.Joining(voters.Select(static voter => voter.Settings));
+        var joiner = new ActorEtcdProcess(joining with { ExtraArguments = pair.Flags });
         try
         {
             joiner.Start();

@@ -279,18 +279,9 @@ public sealed class RestoreSpec : IDisposable
         return (response.Hash, response.CompactRevision);
     }
 
-    private List<ActorEtcdProcess> Three()
-    {
-        string[] names = ["m0", "m1", "m2"];
-        int[] ports = [.. names.Select(_ => FreePorts.Next())];
-        var initial = string.Join(',', names.Zip(ports, (name, port) => $"{name}=http://127.0.0.1:{port}"));
-        return [.. names.Zip(ports, (name, port) => new ActorEtcdProcess(new MemberSettings
-        {
-            Name = name,
-            DataDir = Path.Combine(_dir.Path, name),
-            ClientPort = FreePorts.Next(),
-            PeerPort = port,
-            InitialCluster = initial,
-        }))];
-    }
+    private List<ActorEtcdProcess> Three() =>
+    [
+        .. MemberSettings.Together(Enumerable.Range(0, 3).Select(place => MemberSettings.Alone(_dir.Path, $"m{place}")))
+            .Select(static settings => new ActorEtcdProcess(settings)),
+    ];
 }

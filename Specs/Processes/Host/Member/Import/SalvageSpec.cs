@@ -189,16 +189,17 @@ public sealed class SalvageSpec(KilledMember dead) : IClassFixture<KilledMember>
     public async Task Three_members_restored_from_one_directory_serve_the_same_data()
     {
         Corrupt(Source.Wal, "early-3");
-        MemberSettings[] alone = [.. Enumerable.Range(0, 3).Select(number => MemberSettings.Alone(_dir.Path, $"m{number}"))];
-        var cluster = string.Join(',', alone.Select(static member => member.InitialCluster));
-        await using var first = new ActorEtcdProcess(alone[0] with { InitialCluster = cluster });
-        await using var second = new ActorEtcdProcess(alone[1] with { InitialCluster = cluster });
-        await using var third = new ActorEtcdProcess(alone[2] with { InitialCluster = cluster });
+        var all = MemberSettings.Together(
+            Enumerable.Range(0, 3).Select(number => MemberSettings.Alone(_dir.Path, $"m{number}")));
+        await using var first = new ActorEtcdProcess(all[0]);
+        await using var second = new ActorEtcdProcess(all[1]);
+        await using var third = new ActorEtcdProcess(all[2]);
         await Restored.RestoreAsync(first.Settings, Source.Data);
         await Restored.RestoreAsync(second.Settings, Source.Data);
         await using var run = await ServerRun.ToEndAsync(
-            "ctl", "snapshot", "restore", Source.Data, "--source-wal-dir", Source.Wal, "--data-dir", alone[2].DataDir, "--name", "m2",
-            "--initial-cluster", cluster, "--initial-cluster-token", alone[2].Token, "--initial-advertise-peer-urls", alone[2].PeerUrl);
+            "ctl", "snapshot", "restore", Source.Data, "--source-wal-dir", Source.Wal, "--data-dir", all[2].DataDir, "--name", "m2",
+            "--initial-cluster", all[2].InitialCluster, "--initial-cluster-token", all[2].Token,
+            "--initial-advertise-peer-urls", all[2].PeerUrl);
         Assert.True(await run.ExitCodeAsync() == 0, run.Log);
 
         ActorEtcdProcess[] members = [first, second, third];

@@ -34,9 +34,7 @@ public sealed class StandbyStartSpec : IDisposable
 
         var joiner = MemberSettings.Alone(_dir.Path, "joiner");
         await member.CallAsync(AdminMethods.MemberAdd, new MemberAddRequest { PeerURLs = { joiner.PeerUrl }, IsLearner = true });
-        await AssertStopsAsync(
-            joiner with { InitialCluster = $"{member.Settings.InitialCluster},{joiner.InitialCluster}", ExtraArguments = [.. _flag, "--initial-cluster-state", "existing"] },
-            Refusal);
+        await AssertStopsAsync((joiner with { ExtraArguments = _flag }).Joining(member.Settings), Refusal);
     }
 
     [Fact]

@@ -10,11 +10,10 @@ using ActorEtcd.Specs.Support;
 namespace ActorEtcd.Specs.Processes.Host.Server.Api.Forwarding;
 
 /// <summary>Two members that take certificates as users, and every kind of forwarder in front of the first, with a certificate named root.</summary>
-internal sealed class ForwardedCluster : IAsyncDisposable
+internal sealed class ForwardedCluster : ProcessCluster
 {
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(120);
 
-    private readonly TempDir _dir = new();
     private readonly List<IAsyncDisposable> _processes = [];
     private readonly TestAuthority _authority;
     private readonly IssuedCertificate _root;
@@ -23,7 +22,7 @@ internal sealed class ForwardedCluster : IAsyncDisposable
 
     public ForwardedCluster()
     {
-        _authority = new TestAuthority(_dir.Path, "ca");
+        _authority = new TestAuthority(Root, "ca");
         _root = _authority.Issue("root");
         IssuedCertificate nameless = _authority.Issue("", "nameless");
         _nameless = ClientTls.Load(nameless.CertificatePath, nameless.KeyPath, _authority.Path, "", skipsVerification: false, isDefault: true);
@@ -48,14 +47,13 @@ internal sealed class ForwardedCluster : IAsyncDisposable
 
     public async Task StartAsync(ServerKind kind)
     {
-        MemberSettings[] members = [MemberSettings.Alone(_dir.Path, "a"), MemberSettings.Alone(_dir.Path, "b")];
-        string cluster = string.Join(',', members.Select(static member => member.InitialCluster));
-        MemberProcess Of(MemberSettings member) => Keep(MemberProcess.Of(kind, member with
+        var members = MemberSettings.Together(MemberSettings.Alone(Root, "a"), MemberSettings.Alone(Root, "b"));
+        string cluster = members[0].InitialCluster;
+        MemberProcess Of(MemberSettings member) => Own(kind, member with
         {
-            InitialCluster = cluster,
             ClientTls = _nameless.OptionsFor("127.0.0.1"),
             ExtraArguments = [GuardedServer.CheapHashes, "--enable-v2=true", "--client-cert-auth", .. FlagsOf(_root)],
-        }));
+        });
         (Member, OtherMember) = (Of(members[0]), Of(members[1]));
 
         // The gRPC proxy does not start with a common name, so it gets one by renewal before its first connection.
@@ -67,9 +65,7 @@ internal sealed class ForwardedCluster : IAsyncDisposable
             GrpcProxy.Log.Contains("started gRPC proxy", StringComparison.Ordinal) && RenewedV2Proxy.Log.Contains("ready to proxy", StringComparison.Ordinal)));
         _authority.Issue("root", "renewed");
 
-        Member.Start();
-        OtherMember.Start();
-        await Task.WhenAll(Member.WaitUntilReadyAsync(), OtherMember.WaitUntilReadyAsync());
+        await StartTogetherAsync([Member, OtherMember]);
         V2Proxy = $"http://{StartV2Proxy("proxy", cluster, _root).Endpoint}";
         DashboardProcess dashboard = Keep(await DashboardProcess.StartAsync(
             Member.Endpoint, "--cacert", _authority.Path, "--cert", _root.CertificatePath, "--key", _root.KeyPath));
@@ -92,7 +88,7 @@ internal sealed class ForwardedCluster : IAsyncDisposable
         return ((int)response.StatusCode, await reader.ReadLineAsync().WaitAsync(Within) ?? "");
     }
 
-    public async ValueTask DisposeAsync()
+    protected override async ValueTask ReleaseAsync()
     {
         _http.Dispose();
         foreach (IAsyncDisposable process in _processes)
@@ -101,15 +97,15 @@ internal sealed class ForwardedCluster : IAsyncDisposable
         }
 
         _authority.Dispose();
-        _dir.Dispose();
     }
 
     private string[] FlagsOf(IssuedCertificate own) => ["--cert-file", own.CertificatePath, "--key-file", own.KeyPath, "--trusted-ca-file", _authority.Path];
 
-    private ActorEtcdProcess StartV2Proxy(string name, string cluster, IssuedCertificate own)
+    private MemberProcess StartV2Proxy(string name, string cluster, IssuedCertificate own)
     {
-        ActorEtcdProcess proxy = Keep(new ActorEtcdProcess(
-            MemberSettings.Alone(_dir.Path, name) with { InitialCluster = cluster, ExtraArguments = ["--proxy", "on", .. FlagsOf(own)] }));
+        MemberProcess proxy = Own(
+            ServerKind.ActorEtcd,
+            MemberSettings.Alone(Root, name) with { InitialCluster = cluster, ExtraArguments = ["--proxy", "on", .. FlagsOf(own)] });
         proxy.Start();
         return proxy;
     }
