@@ -1,5 +1,7 @@
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Client.Tls.Platform;
+using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.Bench;
 
@@ -20,6 +22,11 @@ internal static class BenchCommand
         try
         {
             BenchOptions options = BenchOptions.Parse(args);
+            if (options.Endpoints.Any(options.UsesTls))
+            {
+                OpenSslLibrary.Require();
+            }
+
             if (options.Command == "ready")
             {
                 TimeSpan waited = await ReadyWait.RunAsync(options);
@@ -38,7 +45,8 @@ internal static class BenchCommand
             Console.WriteLine(result.Format(options.Json));
             return result.Errors == 0 ? 0 : 1;
         }
-        catch (Exception failure) when (failure is FormatException or GrpcCallException or CtlException)
+        catch (Exception failure) when (failure is FormatException or GrpcCallException or CtlException
+            or ConfigException)
         {
             await Console.Error.WriteLineAsync("actor-etcd bench: " + failure.Message);
             return 1;

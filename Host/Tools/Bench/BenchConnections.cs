@@ -36,8 +36,7 @@ internal static class BenchConnections
     /// <summary>Connects to an endpoint with the configured TLS settings and auth token.</summary>
     public static Task<GrpcChannel> DialAsync(BenchOptions options, ClientEndpoint endpoint, TimeSpan? timeout = null)
     {
-        bool isGiven = options.Certificate.Length + options.Authorities.Length > 0;
-        ClientTls? tls = endpoint.IsSecure ?? isGiven
+        ClientTls? tls = options.UsesTls(endpoint)
             ? ClientTls.Load(options.Certificate, options.Key, options.Authorities, serverName: "", skipsVerification: false, isDefault: true)
             : null;
         return GrpcChannel.ConnectAsync(endpoint.Address, endpoint.Authority, new GrpcChannelOptions

@@ -92,6 +92,8 @@ internal sealed record BenchOptions
 
     public bool Json { get; init; }
 
+    public bool UsesTls(ClientEndpoint endpoint) => endpoint.IsSecure ?? Certificate.Length + Authorities.Length > 0;
+
     /// <summary>
     /// Parses the arguments after "bench". Throws <see cref="FormatException"/> with a one-line message if they are invalid.
     /// </summary>

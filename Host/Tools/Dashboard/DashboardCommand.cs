@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
 using ActorEtcd.Host.Member.Routes;
@@ -44,6 +45,7 @@ internal static class DashboardCommand
                 return 0;
             }
 
+            OpenSslLibrary.Require();
             return await RunAsync(flags);
         }
         catch (Exception failure) when (failure is ConfigException or CtlException or ListenException or IOException or SocketException)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Host.Server.Net.Http;
@@ -53,6 +54,7 @@ internal static class DemoCommand
             }
 
             var firstPort = (int)flags.Number(Port.Name, min: 1, max: IPEndPoint.MaxPort - DemoCluster.Ports + 1);
+            OpenSslLibrary.Require();
             await RunAsync(firstPort, flags.Switch(Pair.Name));
             return 0;
         }

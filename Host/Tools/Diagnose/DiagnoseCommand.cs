@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server.Diagnosis;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Output;
@@ -49,7 +50,8 @@ internal static class DiagnoseCommand
             console.Out.Flush();
             return exitCode;
         }
-        catch (Exception failure) when (failure is CtlException or IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is CtlException or ConfigException
+            or IOException or UnauthorizedAccessException)
         {
             console.Error.WriteLine($"Error: {FileFailure.Of(failure)}");
             return CtlExit.BadArguments;

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Host.Tools.Platform;
@@ -79,6 +80,7 @@ internal static class RecoverCommand
     private static Task<int> OnConsoleAsync(UtlArguments arguments, Func<CtlConsole, RestoreProgress, Task> run)
         => arguments.OnConsoleAsync(async console =>
         {
+            OpenSslLibrary.Require();
             await run(console, RestoreProgress.On(console));
             return CtlExit.Success;
         });

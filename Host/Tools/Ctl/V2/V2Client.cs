@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Output;
 
@@ -44,9 +45,15 @@ internal sealed class V2Client : IDisposable
             string key = GivenOrVariable(context, "key-file");
             string roots = GivenOrVariable(context, "ca-file");
             string domain = DiscoveryOf(context) is { AcceptsInsecure: false } discovery ? discovery.Domain : "";
+            bool hasTlsFlags = cert.Length + key.Length + roots.Length + domain.Length > 0;
+            if (hasTlsFlags)
+            {
+                OpenSslLibrary.Require();
+            }
+
             var tls = ClientTls.Load(cert, key, roots, domain, skipsVerification: false, isDefault: true);
             tls.ConnectFor(handler);
-            if (cert.Length + key.Length + roots.Length + domain.Length > 0)
+            if (hasTlsFlags)
             {
                 // Used for connections through an HTTP proxy.
                 handler.SslOptions = tls.OptionsFor(host: null);
@@ -58,8 +65,14 @@ internal sealed class V2Client : IDisposable
             throw new V2Exception(V2Exit.Error, failure.Message + "\n");
         }
 
+        var endpoints = EndpointsOf(context);
+        if (endpoints.Exists(static url => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase)))
+        {
+            OpenSslLibrary.Require();
+        }
+
         var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        return new V2Client(context, EndpointsOf(context), http, AuthorizationOf(context));
+        return new V2Client(context, endpoints, http, AuthorizationOf(context));
     }
 
     /// <summary>Replaces the endpoints with the client URLs from the member list.</summary>

@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Output;
@@ -54,6 +55,7 @@ internal sealed class BackupInvocation : ITimelineSource
             throw CtlException.BadArguments($"{name} requires exactly one argument, the cluster's --backup-url");
         }
 
+        OpenSslLibrary.Require();
         return arguments.OnConsoleAsync(RunOnAsync);
 
         async Task<int> RunOnAsync(CtlConsole console)

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -17,12 +18,26 @@ public sealed class MissingOpenSslSpec
     [InlineData("utl snapshot restore s.db --data-dir restored")]
     [InlineData("init --member m1=127.0.0.1 --out cluster")]
     [InlineData("grpc-proxy start --endpoints 127.0.0.1:PORT --listen-addr 127.0.0.1:PORT")]
-    public async Task Tool_that_needs_the_library_names_it(string command)
+    [InlineData("bench put --endpoints https://127.0.0.1:PORT")]
+    [InlineData("dashboard --endpoints https://127.0.0.1:PORT --listen-addr 127.0.0.1:PORT")]
+    [InlineData("demo --port PORT", 2)]
+    [InlineData("diagnose --endpoints https://127.0.0.1:PORT", CtlExit.BadArguments)]
+    [InlineData("recover --from s.db --data-dir recovered")]
+    [InlineData("utl backup list file:///backup")]
+    public async Task Tool_that_needs_the_library_names_it(string command, int expectedExit = CtlExit.Error)
     {
         var (exitCode, errors) = await RunAsync(command);
 
         Assert.EndsWith("OpenSSL is missing; install OpenSSL 3 (libssl.so.3)\n", errors, StringComparison.Ordinal);
-        Assert.Equal(1, exitCode);
+        Assert.Equal(expectedExit, exitCode);
+    }
+
+    [Fact]
+    public async Task Ctl_of_the_v2_api_names_the_library()
+    {
+        var (_, errors) = await RunAsync("ctl --endpoints https://127.0.0.1:PORT get k", api: "2");
+
+        Assert.Contains("OpenSSL is missing", errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -33,12 +48,13 @@ public sealed class MissingOpenSslSpec
         Assert.Contains("deadline exceeded", errors, StringComparison.Ordinal);
     }
 
-    private static async Task<(int ExitCode, string Errors)> RunAsync(string command)
+    private static async Task<(int ExitCode, string Errors)> RunAsync(string command, string api = "3")
     {
         using var dir = new TempDir();
         var arguments = command.Replace("PORT", $"{FreePorts.Next()}", StringComparison.Ordinal).Split(' ');
         var start = OwnMounts.Program(Hide, arguments);
         start.WorkingDirectory = dir.Path;
+        start.Environment["ETCDCTL_API"] = api;
         return await OwnMounts.RunAsync(start);
     }
 }
