@@ -11,6 +11,7 @@ using ActorEtcd.Host.Server;
 using ActorEtcd.Host.Server.Discovery;
 using ActorEtcd.Host.Server.Net.Http;
 using ActorEtcd.Host.Server.Startup;
+using ActorEtcd.Host.Tools.Cli;
 using ActorEtcd.Host.Tools.Proxy;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.Bbolt;
@@ -37,7 +38,7 @@ internal static class ServerCommand
             var flags = FlagParser.Parse(ServerFlags.All, arguments, Environment(), warnings.Add);
             if (flags.Switch("help") || flags.Switch("h"))
             {
-                Console.Out.Write(ServerFlags.HelpText());
+                Console.Out.Write(ProgramTree.HelpText());
                 return 0;
             }
 

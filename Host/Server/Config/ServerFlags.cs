@@ -17,8 +17,11 @@ public static partial class ServerFlags
         .. Features(), .. Experimental(), .. Unsafe(), .. Compatibility(), .. OfOldGuides(), .. NoLongerUsed(),
     ];
 
-    /// <summary>The help text, complete.</summary>
-    public static string HelpText()
+    /// <summary>The server's help text, with every flag.</summary>
+    public static string HelpText() => HelpText([]);
+
+    /// <param name="tools">The other commands of the program.</param>
+    internal static string HelpText(IEnumerable<(string Usage, string Help)> tools)
     {
         var text = new System.Text.StringBuilder();
         text.AppendLine("Usage:");
@@ -26,16 +29,11 @@ public static partial class ServerFlags
         Usage(text, "--config-file <file>", "Start a server with the settings from a YAML file; other flags and environment variables are ignored.");
         Usage(text, "--version", "Show the version.");
         Usage(text, "-h | --help", "Show this text.");
-        Usage(text, "demo [flags]", "Try a local cluster with temporary data, and break its members; see 'actor-etcd demo --help'.");
-        Usage(text, "init [flags]", "Write a secured cluster's certificates and settings; see 'actor-etcd init --help'.");
-        Usage(text, "diagnose [flags]", "Say what is wrong with a cluster; see 'actor-etcd diagnose --help'.");
-        Usage(text, "recover [flags]", "Rebuild a cluster after a disaster; see 'actor-etcd recover --help'.");
-        Usage(text, "bench put|range|watch|... [flags]", "Benchmark any etcd endpoint; see 'actor-etcd bench --help'.");
-        Usage(text, "utl snapshot|migrate|... [flags]", "Administer data files offline, as etcdutl; see 'actor-etcd utl --help'.");
-        Usage(text, "ctl put|get|watch|... [flags]", "Access a server, as etcdctl; see 'actor-etcd ctl --help'.");
-        Usage(text, "gateway start [flags]", "Forward TCP connections to a cluster; see 'actor-etcd gateway --help'.");
-        Usage(text, "grpc-proxy start [flags]", "Proxy that coalesces watches, lease renewals and reads of many clients; see 'actor-etcd grpc-proxy --help'.");
-        Usage(text, "dashboard --endpoints <list> [flags]", "Serve the dashboard for any etcd; see 'actor-etcd dashboard --help'.");
+        foreach (var (usage, help) in tools)
+        {
+            Usage(text, usage, help);
+        }
+
         foreach (var section in All.GroupBy(static flag => flag.Section))
         {
             text.AppendLine();

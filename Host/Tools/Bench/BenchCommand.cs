@@ -2,12 +2,24 @@ using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.CommandLine;
 
 namespace ActorEtcd.Host.Tools.Bench;
 
 /// <summary><c>actor-etcd bench</c>: generates load against any etcd endpoint and reports throughput and latency.</summary>
 internal static class BenchCommand
 {
+    /// <summary>The commands as completion sees them.</summary>
+    public static CtlCommand Tree() => new()
+    {
+        Inherited =
+        [
+            .. BenchFlag.All.Select(static flag => new CtlFlag(
+                flag.Name, flag.IsSwitch ? CtlFlagKind.Switch : CtlFlagKind.Text, flag.Default, flag.Description)),
+        ],
+        Children = [.. BenchOptions.Commands.Select(static name => new CtlCommand { Usage = name })],
+    };
+
     /// <summary>Runs with the arguments after "bench". Exit code 1 means bad flags or errors under load.</summary>
     public static async Task<int> RunAsync(string[] args)
     {

@@ -5,23 +5,25 @@ namespace ActorEtcd.Host.Tools.Cli;
 /// <summary>Shell completion for <c>actor-etcd</c>, covering the server flags and all subcommands.</summary>
 internal static class CompletionCommand
 {
-    /// <summary>Handles <c>__complete</c>, the hidden command that completion scripts call.</summary>
-    public static Task<int> CompleteAsync(IReadOnlyList<string> words)
-    {
-        Console.Out.Write(Completer.Lines(ProgramTree.Root(), words));
-        return Task.FromResult(0);
-    }
-
     /// <summary><c>actor-etcd completion &lt;shell&gt;</c>.</summary>
     public static Task<int> RunAsync(string[] arguments)
     {
-        if (arguments is not [var shell] || !ShellScript.Shells.Contains(shell))
+        var usage = $"Usage: actor-etcd completion {string.Join('|', ShellScript.Shells)}\n";
+        switch (arguments)
         {
-            Console.Error.WriteLine($"Usage: actor-etcd completion {string.Join('|', ShellScript.Shells)}");
-            return Task.FromResult(1);
+            case ["--help" or "-h"]:
+                return PrintAsync(usage);
+            case [var shell] when ShellScript.Shells.Contains(shell):
+                return PrintAsync(ShellScript.Of(shell, "actor-etcd"));
+            default:
+                Console.Error.Write(usage);
+                return Task.FromResult(1);
         }
+    }
 
-        Console.Out.Write(ShellScript.Of(shell, "actor-etcd"));
+    public static Task<int> PrintAsync(string text)
+    {
+        Console.Out.Write(text);
         return Task.FromResult(0);
     }
 }

@@ -13,48 +13,58 @@ using ActorEtcd.Host.Tools.Utl;
 
 namespace ActorEtcd.Host.Tools.Cli;
 
-/// <summary>The tree of all commands and flags, for shell completion.</summary>
+/// <summary>All commands of the program. Dispatch, <c>--help</c> and shell completion read this table.</summary>
 internal static class ProgramTree
 {
-    public static CtlCommand Root() => new("actor-etcd", "", run: null, [.. ServerFlags.All.Where(static flag => flag.SpellingOf is null).Select(CtlFlag.Of)])
+    private const string Program = "actor-etcd";
+
+    public static readonly Tool[] Tools =
+    [
+        new("demo [flags]", "Try a local cluster with temporary data, and break its members",
+            DemoCommand.RunAsync, static () => With(DemoCommand.Flags)),
+        new("init [flags]", "Write a secured cluster's certificates and settings",
+            InitCommand.RunAsync, InitCommand.Tree),
+        new("diagnose [flags]", "Say what is wrong with a cluster", DiagnoseCommand.RunAsync, DiagnoseCommand.Tree),
+        new("recover [flags]", "Rebuild a cluster after a disaster",
+            static words => RecoverCommand.RunAsync(words), RecoverCommand.Tree),
+        new("bench put|range|watch|... [flags]", "Benchmark any etcd endpoint",
+            BenchCommand.RunAsync, BenchCommand.Tree),
+        new("utl snapshot|migrate|... [flags]", "Administer data files offline, as etcdutl",
+            static words => UtlTool.RunAsync(words), UtlTool.Tree),
+        new("ctl put|get|watch|... [flags]", "Access a server, as etcdctl",
+            static words => CtlProcess.RunAsync(words, $"{Program} ctl"), CtlCommands.Tree),
+        new("gateway start [flags]", "Forward TCP connections to a cluster",
+            GatewayCommand.RunAsync, static () => Start("Starts the gateway.", GatewayCommand.Flags)),
+        new("grpc-proxy start [flags]", "Proxy that coalesces watches, lease renewals and reads of many clients",
+            GrpcProxyCommand.RunAsync, static () => Start("Starts the proxy.", GrpcProxyFlags.All)),
+        new("dashboard --endpoints <list> [flags]", "Serve the dashboard for any etcd",
+            DashboardCommand.RunAsync, static () => With(DashboardFlags.All)),
+        new("completion <shell>", "Print a script that completes commands and flags in a shell",
+            CompletionCommand.RunAsync, static () => new() { Children = [.. ShellScript.Commands()] }),
+    ];
+
+    /// <summary>Runs the tool that the command line names. Null means that the command line is the server's.</summary>
+    /// <param name="calledAs">The name of the executable, or of the link to it.</param>
+    public static Task<int>? RunAsync(string calledAs, string[] words) => (calledAs, words) switch
     {
-        Children =
-        [
-            CtlCommands.Tree("ctl"),
-            UtlTool.Tree("utl"),
-            new("bench", "Benchmarks endpoint throughput and latency.", run: null, [.. BenchFlags()])
-            {
-                Children = [.. BenchOptions.Commands.Select(static name => new CtlCommand(name, "", run: null, [.. BenchFlags()]))],
-            },
-            CtlCommand.Group("gateway", "A TCP gateway in front of a cluster.", new CtlCommand("start", "Starts the gateway.", run: null, [.. GatewayCommand.Flags.Select(CtlFlag.Of)])),
-            CtlCommand.Group("grpc-proxy", "A gRPC proxy in front of a cluster.", new CtlCommand("start", "Starts the proxy.", run: null, [.. GrpcProxyFlags.All.Select(CtlFlag.Of)])),
-            new("dashboard", "A web dashboard for any etcd cluster.", run: null, [.. DashboardFlags.All.Select(CtlFlag.Of)]),
-            new("init", "Writes the certificates and settings of a cluster.", run: null)
-            {
-                Inherited = [.. InitCommand.Flags.Select(CtlFlag.Of)],
-                Children =
-                [
-                    new("client", "Issues a user's certificate.", run: null),
-                    new("member", "Prepares a further member.", run: null),
-                    new("renew", "Renews the certificates.", run: null),
-                    new("proxy", "Issues a gRPC proxy's certificates.", run: null),
-                    new("replace", "Moves a member to a new machine.", run: null),
-                    new("standby", "Writes a standby that the same clients trust.", run: null),
-                    new("revoke", "Locks out root, a client or a member.", run: null),
-                    new("rotate", "Replaces both CAs and all keys.", run: null),
-                    new("pack", "Writes a member's files to a pipe.", run: null),
-                    new("install", "Updates a host.", run: null, [.. TransferCommands.InstallFlags.Select(CtlFlag.Of)]),
-                    new("old-member", "Prints the id of a replaced member.", run: null),
-                    new("script", "Prints 'init install' as a script for older hosts.", run: null),
-                ],
-            },
-            DiagnoseCommand.Tree(),
-            RecoverCommand.Tree(),
-            new("demo", "A local cluster with temporary data.", run: null, [.. DemoCommand.Flags.Select(CtlFlag.Of)]),
-            CtlCommand.Group("completion", "Prints a shell completion script.", [.. ShellScript.Commands()]),
-        ],
+        ("etcdctl", _) => CtlProcess.RunAsync(words, calledAs),
+        ("etcdutl", _) => UtlTool.RunAsync(words, calledAs),
+        (_, ["__complete", .. var begun]) => CompletionCommand.PrintAsync(Completer.Lines(Root(), begun)),
+        (_, [var name, .. var rest]) => Array.Find(Tools, tool => tool.Name == name)?.RunAsync(rest),
+        _ => null,
     };
 
-    private static IEnumerable<CtlFlag> BenchFlags() => BenchFlag.All.Select(static flag =>
-        new CtlFlag(flag.Name, flag.IsSwitch ? CtlFlagKind.Switch : CtlFlagKind.Text, flag.Default, flag.Description));
+    public static string HelpText() => ServerFlags.HelpText(
+        Tools.Select(static tool => (tool.Usage, $"{tool.Help}; see '{Program} {tool.Name} --help'.")));
+
+    public static CtlCommand Root() => With(ServerFlags.All.Where(static flag => flag.SpellingOf is null)) with
+    {
+        Children = [.. Tools.Select(static tool => tool.Tree() with { Usage = tool.Usage, Help = $"{tool.Help}." })],
+    };
+
+    private static CtlCommand With(IEnumerable<FlagDefinition> flags)
+        => new() { Flags = [.. flags.Select(CtlFlag.Of)] };
+
+    private static CtlCommand Start(string help, IEnumerable<FlagDefinition> flags)
+        => new() { Children = [With(flags) with { Usage = "start", Help = help }] };
 }

@@ -1,8 +1,14 @@
 namespace ActorEtcd.Host.Tools.CommandLine;
 
 /// <summary>A command, or a group of commands when it cannot be run itself.</summary>
-internal sealed class CtlCommand
+internal sealed record CtlCommand
 {
+    /// <summary>The root of a tool's commands, which the program's tree names.</summary>
+    public CtlCommand()
+        : this("", "", run: null)
+    {
+    }
+
     public CtlCommand(string usage, string help, Func<CtlContext, Task>? run, params CtlFlag[] flags)
     {
         Usage = usage;
@@ -12,13 +18,13 @@ internal sealed class CtlCommand
     }
 
     /// <summary>The command name followed by its argument syntax.</summary>
-    public string Usage { get; }
+    public string Usage { get; init; }
 
-    public string Help { get; }
+    public string Help { get; init; }
 
     public Func<CtlContext, Task>? Run { get; }
 
-    public CtlFlag[] Flags { get; }
+    public CtlFlag[] Flags { get; init; }
 
     /// <summary>The long description, shown in addition to <see cref="Help"/>.</summary>
     public string Description { get; init; } = "";

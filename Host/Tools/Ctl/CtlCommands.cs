@@ -22,11 +22,7 @@ internal static class CtlCommands
     };
 
     /// <summary>Returns the command tree for shell completion.</summary>
-    public static CtlCommand Tree(string name) => new(name, "An etcdctl-compatible client.", run: null)
-    {
-        Inherited = CtlFlags.Globals,
-        Children = Root("").Children,
-    };
+    public static CtlCommand Tree() => Root("") with { Inherited = CtlFlags.Globals };
 
     private static CtlCommand Completion(string shell) => new(shell, $"Prints the completion script for {shell}.", context =>
     {
@@ -36,7 +32,7 @@ internal static class CtlCommands
 
     private static Task CompleteAsync(CtlContext context)
     {
-        context.Out.Write(Completer.Lines(Tree(""), context.RawArguments));
+        context.Out.Write(Completer.Lines(Tree(), context.RawArguments));
         return Task.CompletedTask;
     }
 

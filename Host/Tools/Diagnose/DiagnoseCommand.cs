@@ -36,8 +36,7 @@ internal static class DiagnoseCommand
     };
 
     /// <summary>The command as completion sees it.</summary>
-    public static CtlCommand Tree()
-        => new(Command.Usage, Command.Help, run: null, Bundle) { Inherited = CtlFlags.Globals };
+    public static CtlCommand Tree() => Command with { Inherited = CtlFlags.Globals };
 
     public static Task<int> RunAsync(string[] arguments)
         => ProcessConsole.RunAsync(Program, console => RunAsync(arguments, console));

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Persistence;
 
 namespace ActorEtcd.Host.Tools.Init;
@@ -11,29 +12,29 @@ internal static class InitCommand
 {
     private const int ProxyPort = 23790;
 
-    private const string Usage = $"""
+    private static readonly CtlCommand[] Commands =
+    [
+        Command("client USER [--password-login]", "Issue an application's certificate, in DIR/clients/USER."),
+        Command("proxy NAME=HOST", "Issue the certificates of a gRPC proxy, in DIR/clients/NAME."),
+        Command("member NAME=HOST", "Prepare a further member. First delete the folders of members that were removed."),
+        Command("replace NAME=HOST", "Move a member to a new machine, and revoke the keys of the old one."),
+        Command(
+            "standby NAME --member s1=HOST --member s2=HOST --member s3=HOST",
+            "Write a standby that the same clients trust, in DIR/NAME."),
+        Command("renew [--san HOST]", "Renew the certificates in DIR, with the same keys and any further names."),
+        Command(
+            "revoke root | client NAME | member NAME",
+            "Lock out all of its certificates. Root and members get new keys."),
+        Command("rotate trust | issue | retire", "Replace both CAs and all keys, in these three phases."),
+    ];
+
+    private static readonly string Usage = $"""
         Usage:
           actor-etcd init --member m1=HOST --member m2=HOST --member m3=HOST --out DIR
               Write the settings and certificates of a new cluster: DIR/m1 and so on, DIR/admin and DIR/ca.
           actor-etcd init --member m1=HOST --member m2=HOST --arbiter URL --out DIR
               The same for two members, either of which can continue alone.
-          actor-etcd init client USER [--password-login] --out DIR
-              Issue an application's certificate, in DIR/clients/USER.
-          actor-etcd init proxy NAME=HOST --out DIR
-              Issue the certificates of a gRPC proxy, in DIR/clients/NAME.
-          actor-etcd init member NAME=HOST --out DIR
-              Prepare a further member. First delete the folders of members that were removed.
-          actor-etcd init replace NAME=HOST --out DIR
-              Move a member to a new machine, and revoke the keys of the old one.
-          actor-etcd init standby NAME --member s1=HOST --member s2=HOST --member s3=HOST --out DIR
-              Write a standby that the same clients trust, in DIR/NAME.
-          actor-etcd init renew [--san HOST] --out DIR
-              Renew the certificates in DIR, with the same keys and any further names.
-          actor-etcd init revoke root | client NAME | member NAME --out DIR
-              Lock out all of its certificates. Root and members get new keys.
-          actor-etcd init rotate trust | issue | retire --out DIR
-              Replace both CAs and all keys, in these three phases.
-
+        {string.Concat(Commands.Select(static one => $"  actor-etcd init {one.Usage} --out DIR\n      {one.Help}\n"))}
         Each prints the remaining commands. None connects to a host. The printed commands use these:
         {TransferCommands.Usage}
         {OldMember.Usage}
@@ -53,12 +54,25 @@ internal static class InitCommand
         new("h", FlagKind.Switch, "false", "Init", "Show this text."),
     ];
 
+    /// <summary>The commands as completion sees them.</summary>
+    public static CtlCommand Tree() => new()
+    {
+        Inherited = [.. Flags.Select(CtlFlag.Of)],
+        Children =
+        [
+            .. Commands,
+            .. TransferCommands.Commands,
+            Command("old-member", "Print the id of a replaced member."),
+        ],
+    };
+
     /// <summary>Runs with the arguments after "init".</summary>
     public static async Task<int> RunAsync(string[] arguments)
     {
+        var isTransfer = TransferCommands.Commands.Any(command => command.Name == arguments.FirstOrDefault());
         try
         {
-            if (arguments is ["pack" or "install" or "script", ..] and not [_, "--help" or "-h"])
+            if (isTransfer && arguments is not [_, "--help" or "-h"])
             {
                 TransferCommands.Run(arguments);
             }
@@ -134,4 +148,6 @@ internal static class InitCommand
             }
         }
     }
+
+    private static CtlCommand Command(string usage, string help) => new(usage, help, run: null);
 }

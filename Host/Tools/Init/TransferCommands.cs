@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Platform;
 
 namespace ActorEtcd.Host.Tools.Init;
@@ -16,10 +17,17 @@ internal static class TransferCommands
               Print a shell script that stands in for 'init install' on a host with release 0.5.0 or older.
         """;
 
-    public static IReadOnlyList<FlagDefinition> InstallFlags { get; } =
+    private static readonly FlagDefinition[] InstallFlags =
     [
         new("config-dir", FlagKind.Text, "/etc/etcd", "Init", "Where the settings and certificates are."),
         new("user", FlagKind.Text, "etcd", "Init", "The account of the member, if root runs this; empty for root."),
+    ];
+
+    public static IReadOnlyList<CtlCommand> Commands { get; } =
+    [
+        new("pack", "Write a member's files to a pipe.", run: null),
+        new("install", "Update a host.", run: null, [.. InstallFlags.Select(CtlFlag.Of)]),
+        new("script", "Print 'init install' as a script for older hosts.", run: null),
     ];
 
     public static void Run(string[] arguments)

@@ -39,14 +39,7 @@ internal static class RecoverCommand
             arguments, (console, progress) => InstallAsync(arguments, console, progress, onlyChecks: true)));
 
     /// <summary>The commands as completion sees them.</summary>
-    public static CtlCommand Tree() => new("recover", Recover.Help, run: null, [.. Recover.Flags.Select(CtlFlag.Of)])
-    {
-        Children =
-        [
-            new("check", Check.Help, run: null, [.. Check.Flags.Select(CtlFlag.Of)]),
-            new("install", Install.Help, run: null, [.. Install.Flags.Select(CtlFlag.Of)]),
-        ],
-    };
+    public static CtlCommand Tree() => Recover.Node() with { Children = [Check.Node(), Install.Node()] };
 
     /// <summary>Runs with the arguments after "recover".</summary>
     /// <param name="console">Replaces the process's console.</param>

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Tools.CommandLine;
 
 namespace ActorEtcd.Host.Tools.Utl;
 
@@ -13,4 +14,8 @@ internal sealed record UtlCommand(
     string Usage,
     string Help,
     IReadOnlyList<FlagDefinition> Flags,
-    Func<UtlArguments, Task<int>> RunAsync);
+    Func<UtlArguments, Task<int>> RunAsync)
+{
+    /// <summary>Its place in the program's tree, where it has the last word of its name.</summary>
+    public CtlCommand Node() => new(Name.Split(' ')[^1], Help, run: null, [.. Flags.Select(CtlFlag.Of)]);
+}

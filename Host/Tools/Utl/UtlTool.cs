@@ -36,12 +36,12 @@ internal static class UtlTool
     ];
 
     /// <summary>The commands as completion sees them.</summary>
-    internal static CtlCommand Tree(string name) => new(name, "Works on files of ActorEtcd and of etcd.", run: null)
+    internal static CtlCommand Tree() => new()
     {
         Inherited = [.. UtlFlags.Globals.Where(static flag => flag.Name != "help").Select(CtlFlag.Of)],
         Children =
         [
-            .. Commands.Where(static command => !command.Name.Contains(' ', StringComparison.Ordinal)).Select(static command => Node(command, command.Name)),
+            .. Commands.Where(static command => !command.Name.Contains(' ', StringComparison.Ordinal)).Select(static command => command.Node()),
             Group("snapshot", "Manages snapshots."),
             Group("backup", "Reads a continuous backup."),
             CtlCommand.Group("completion", "Prints a script that completes commands and flags in a shell.", [.. ShellScript.Commands()]),
@@ -57,7 +57,7 @@ internal static class UtlTool
         switch (given)
         {
             case ["__complete", .. var begun]:
-                Console.Out.Write(Completer.Lines(Tree(program), begun));
+                Console.Out.Write(Completer.Lines(Tree(), begun));
                 return CtlExit.Success;
             case ["completion", var shell] when ShellScript.Shells.Contains(shell):
                 Console.Out.Write(ShellScript.Of(shell, program));
@@ -198,8 +198,5 @@ internal static class UtlTool
 
     private static CtlCommand Group(string name, string help) => CtlCommand.Group(name, help, [.. Commands
         .Where(command => command.Name.StartsWith(name + " ", StringComparison.Ordinal))
-        .Select(command => Node(command, command.Name[(name.Length + 1)..]))]);
-
-    private static CtlCommand Node(UtlCommand command, string name)
-        => new(name, command.Help, run: null, [.. command.Flags.Select(CtlFlag.Of)]);
+        .Select(static command => command.Node())]);
 }

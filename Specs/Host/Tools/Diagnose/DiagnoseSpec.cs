@@ -186,7 +186,7 @@ public sealed partial class DiagnoseSpec : IAsyncLifetime, IDisposable
     public async Task Help_and_completion_know_the_command()
     {
         Assert.Matches("(?s)actor-etcd diagnose .*--bundle.*--endpoints", (await RunAsync("--help")).Succeeded());
-        Assert.Contains("diagnose", ActorEtcd.Host.Config.ServerFlags.HelpText(), StringComparison.Ordinal);
+        Assert.Contains("diagnose", ProgramTree.HelpText(), StringComparison.Ordinal);
         Assert.StartsWith(
             "--bundle", Completer.Lines(ProgramTree.Root(), ["diagnose", "--bu"]), StringComparison.Ordinal);
         Assert.StartsWith(
