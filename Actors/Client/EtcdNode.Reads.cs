@@ -25,6 +25,9 @@ public sealed partial class EtcdNode
     /// <summary>Leaves one CPU free.</summary>
     internal static int LargeReadsMax => Math.Max(1, Parallelism.Cores - 1);
 
+    /// <summary>Counting walks the index without a slot, so it stops once more keys would change nothing.</summary>
+    private long CountedKeysMax => Math.Max(LargeReadKeys, _largeReads.FittingKeys);
+
     /// <summary>
     /// Reads a range. It is linearizable unless the request is serializable. Throws <see cref="EtcdException"/> on a timeout, a missing
     /// permission or an unavailable revision.
@@ -52,7 +55,7 @@ public sealed partial class EtcdNode
             Refuse(await CheckBeforeCountingAsync(request, credentials).ConfigureAwait(false));
         }
 
-        var keys = CollectedKeysOf(request) + ComparedKeysOf(request);
+        var keys = AddCollectedKeys(0, request) + ComparedKeysOf(request);
         if (keys < LargeReadKeys)
         {
             return await ReadAllowedAsync(request, read, credentials).ConfigureAwait(false);
@@ -188,12 +191,13 @@ public sealed partial class EtcdNode
     };
 
     /// <summary>Like <see cref="KeysOf"/>, but a read of an old revision also counts the keys deleted since.</summary>
-    private long CollectedKeysOf(RequestOp request) => request switch
+    private long AddCollectedKeys(long sum, RequestOp request) => request switch
     {
+        _ when sum >= CountedKeysMax => sum,
         RangeRequest { Revision: > 0, CountOnly: false, RangeEnd.IsEmpty: false } past when !IsPage(past)
-            => View.CountIndexed(new(past.Key, past.RangeEnd), long.MaxValue),
-        TxnRequest txn => txn.Success.Sum(CollectedKeysOf) + txn.Failure.Sum(CollectedKeysOf),
-        _ => KeysOf(request),
+            => sum + View.CountIndexed(new(past.Key, past.RangeEnd), CountedKeysMax - sum),
+        TxnRequest txn => txn.Failure.Aggregate(txn.Success.Aggregate(sum, AddCollectedKeys), AddCollectedKeys),
+        _ => sum + KeysOf(request),
     };
 
     /// <summary>Whether a read ends after a few keys, because it takes them in the order of the index.</summary>

@@ -27,7 +27,6 @@ public sealed partial class EtcdNode
         _running = running;
         _reads = new("linearizable reads in progress", Math.Max(1, Settings.Requests.PendingMax / 2));
         _largeReads = new LargeReads(Settings.HeapBytes, LargeReadsMax);
-        _largeListings = NewListingShares(Settings.HeapBytes);
         _admission = new WriteAdmission(this, running.Actors);
         Compactor = new QuotaCompactor(this, running.Actors);
     }

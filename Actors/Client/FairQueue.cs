@@ -37,14 +37,8 @@ internal static class FairQueue
         this UserShares shares, Tenant user, TimeSpan timeout, Func<ValueTask<T>> work, CancellationToken left) =>
         RunAsync(shares, user, bytes: 0, timeout, work, left);
 
-    /// <param name="bytes">See <see cref="UserShares.SlotBytes"/>.</param>
-    public static async ValueTask<T> RunAsync<T>(
-        this UserShares shares,
-        Tenant user,
-        long bytes,
-        TimeSpan timeout,
-        Func<ValueTask<T>> work,
-        CancellationToken left)
+    private static async ValueTask<T> RunAsync<T>(
+        UserShares shares, Tenant user, long bytes, TimeSpan timeout, Func<ValueTask<T>> work, CancellationToken left)
     {
         var due = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var turn = new UserShares.Turn(user, bytes, due);

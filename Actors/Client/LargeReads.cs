@@ -22,7 +22,11 @@ internal sealed class LargeReads
         var slots = heapBytes == 0 ? int.MaxValue : heapBytes / 16 / UserShares.SlotBytes;
         _slotsMin = Math.Max(1, slots / readsMax);
         _turns = new("large reads in progress", _slotsMin * readsMax) { ReportedWindow = readsMax };
+        FittingKeys = heapBytes / 16 / BytesPerKey;
     }
+
+    /// <summary>The keys that fill the whole share of the heap; 0 if the heap limit is unknown.</summary>
+    public long FittingKeys { get; }
 
     public long Running => _turns.Running;
 

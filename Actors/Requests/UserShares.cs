@@ -33,17 +33,6 @@ internal sealed class UserShares(string what, long window = long.MaxValue)
         }
     }
 
-    public bool HasBacklog
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _round.Count > 0;
-            }
-        }
-    }
-
     /// <summary>The user's requests that run or wait.</summary>
     public (long Count, long Bytes) HeldBy(Tenant user)
     {

@@ -251,14 +251,6 @@ public sealed class StoreView
         return limit - counter.Left;
     }
 
-    /// <summary>The mean length of so many first keys of a range, live or deleted; 0 if it has none.</summary>
-    internal long MeanKeyLength(KeyBounds range, long samples)
-    {
-        var counter = new Countdown { Left = samples };
-        Keys.Visit(range, ref counter);
-        return counter.KeyBytes / Math.Max(1, samples - counter.Left);
-    }
-
     /// <summary>Reads only the length, without verifying the record; 0 if the key has none or is unknown.</summary>
     internal int NewestRecordBytesOf(Bytes key) =>
         _keys?.Find(key.Span)?.At(Revision) is { } node ? KeySizeVisitor.LengthOf(node) : 0;
@@ -356,13 +348,8 @@ public sealed class StoreView
     private struct Countdown : IKeyVisitor
     {
         public long Left;
-        public long KeyBytes;
 
-        public bool Visit(Bytes key, RevisionNode head)
-        {
-            KeyBytes += key.Length;
-            return --Left > 0;
-        }
+        public bool Visit(Bytes key, RevisionNode head) => --Left > 0;
     }
 }
 

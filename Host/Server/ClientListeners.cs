@@ -33,7 +33,6 @@ internal sealed class ClientListeners : IAsyncDisposable
     private TlsServer? RequiredTls => _tls.Contains(null) ? null : _tls.FirstOrDefault();
 
     /// <param name="servesOnlyListeners">Whether no peer and no application in this process needs the member.</param>
-    /// <param name="isMemoryAwaited">See <see cref="ClientBudgets.IsMemoryAwaited"/>.</param>
     /// <exception cref="ListenException">An address cannot be listened on. Nothing stays bound.</exception>
     /// <exception cref="ConfigException">A TLS file is missing or invalid.</exception>
     public static async Task<ClientListeners> StartAsync(
@@ -44,8 +43,7 @@ internal sealed class ClientListeners : IAsyncDisposable
         HttpRouter probes,
         MetricRegistry registry,
         ILoggerFactory loggers,
-        bool servesOnlyListeners,
-        Func<bool> isMemoryAwaited)
+        bool servesOnlyListeners)
     {
         var logger = loggers.CreateLogger("server");
         var limits = ClientLimits.OfProcess().With(options.ClientLimits, grpc.MaxReceiveBytes);
@@ -58,10 +56,7 @@ internal sealed class ClientListeners : IAsyncDisposable
                 HeapLimit.Bytes);
         }
 
-        var budgets = new ClientBudgets(limits, registry, logger, TimeProvider.System)
-        {
-            IsMemoryAwaited = isMemoryAwaited,
-        };
+        var budgets = new ClientBudgets(limits, registry, logger, TimeProvider.System);
         var listeners = new ClientListeners();
         try
         {

@@ -212,9 +212,8 @@ internal sealed class ClientSurface : IClientSurface
         }
 
         Registered = (methods, router, probes);
-        var isAlone = OwnsProcess && _startsAlone;
         _listeners = await ClientListeners.StartAsync(
-            _options, grpc, methods, router, probes, _registry, loggers, isAlone, () => node.HasWaitingListings);
+            _options, grpc, methods, router, probes, _registry, loggers, OwnsProcess && _startsAlone);
     }
 
     public Task ApplyUsersAsync(CancellationToken stopping) => _declared?.RunAsync(stopping) ?? Task.CompletedTask;

@@ -39,37 +39,6 @@ public sealed class ReadAdmissionSpec : LongTimeoutTestKit
             () => node.RangeAsync(page with { SortOrder = SortOrder.Descend }, default, Gone).AsTask());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Listing_of_long_keys_waits_until_the_one_before_it_is_sent(bool isInTxn)
-    {
-        var node = NodeWith(2000, keyLength: 1000).Node;
-        var keysOnly = All with { KeysOnly = true };
-        RequestOp listing = isInTxn ? new TxnRequest([], [keysOnly], []) : keysOnly;
-        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        List<long> uncovered = [];
-        Task ServeAsync(RequestOp request) => node.ServeListingAsync(
-            request,
-            default,
-            bytes =>
-            {
-                uncovered.Add(bytes);
-                return new ValueTask(sent.Task);
-            },
-            CancellationToken.None).AsTask();
-
-        Task[] calls = [ServeAsync(listing), ServeAsync(listing), ServeAsync(keysOnly with { Limit = 100 })];
-
-        // The page does not wait, and is charged to its client instead.
-        Assert.Equal([0, 104_000], uncovered);
-        Assert.True(node.HasWaitingListings);
-        sent.SetResult();
-        await Task.WhenAll(calls);
-        Assert.False(node.HasWaitingListings);
-        Assert.Equal([0, 104_000, 0], uncovered);
-    }
-
     private EdgeNode NodeWith(int keys, int keyLength)
     {
         var edge = new EdgeNode(TestActor, static settings => settings with { HeapBytes = 8 << 20 });

@@ -54,13 +54,7 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
 
     private ValueTask Range(GrpcCall call)
     {
-        var request = Decode(call, KvCodec.ReadRange);
-        if (EtcdNode.ListsKeys(request))
-        {
-            return ListKeysAsync(call, request);
-        }
-
-        var result = node.RangeAsync(request, Identity(call), call);
+        var result = node.RangeAsync(Decode(call, KvCodec.ReadRange), Identity(call), call);
         if (result.IsCompletedSuccessfully)
         {
             return RespondAsync(call, result.Result);
@@ -85,23 +79,7 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
         => RespondWhenDoneAsync(call, node.DeleteRangeAsync(Decode(call, KvCodec.ReadDeleteRange), Credentials(call)));
 
     private ValueTask Txn(GrpcCall call)
-    {
-        var request = DecodeTxn(call);
-        return EtcdNode.ListsKeys(request)
-            ? ListKeysAsync(call, request)
-            : RespondWhenDoneAsync(call, node.TxnAsync(request, Credentials(call), call));
-    }
-
-    private ValueTask ListKeysAsync(GrpcCall call, Messages.RequestOp request)
-    {
-        return node.ServeListingAsync(request, Identity(call), ServeAsync, call.CancellationToken);
-
-        async ValueTask ServeAsync(long listedBytes) => await RespondAsync(call, await RunAsync(), listedBytes);
-
-        async ValueTask<OpResult> RunAsync() => request is Messages.TxnRequest txn
-            ? await call.WithinDeadline(node.TxnAsync(txn, Credentials(call), call))
-            : await call.WithinDeadline(node.RangeAsync((Messages.RangeRequest)request, Identity(call), call));
-    }
+        => RespondWhenDoneAsync(call, node.TxnAsync(DecodeTxn(call), Credentials(call), call));
 
     private async ValueTask<CompactionResponse> CompactAsync(Protos.Etcdserverpb.CompactionRequest request, GrpcCall call)
     {
@@ -135,15 +113,16 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
     private async ValueTask RespondWhenDoneAsync(GrpcCall call, ValueTask<OpResult> result)
         => await RespondAsync(call, await call.WithinDeadline(result));
 
-    private ValueTask RespondAsync(GrpcCall call, OpResult result, long listedBytes = 0)
+    private ValueTask RespondAsync(GrpcCall call, OpResult result)
     {
         call.Audit?.Response = result;
-        call.HoldResult(RecordsOf(result), isRefusable: IsRead(result), listedBytes);
+        call.HoldResult(RecordsOf(result), isRefusable: IsRead(result));
         return call.RespondAsync(new OpResponse(headers.At(result.Revision), result));
     }
 
     private static long RecordsOf(OpResult result) => result switch
     {
+        RangeResult { Deferred: { } records } => records.Count,
         RangeResult { Kvs.IsDefault: false } range => range.Kvs.Length,
         DeleteRangeResult { PrevKvs.IsDefault: false } delete => delete.PrevKvs.Length,
         TxnResult txn => txn.Responses.Aggregate(0L, static (sum, response) => sum + RecordsOf(response)),

@@ -35,9 +35,6 @@ internal sealed class ClientBudgets
 
     public Tally Used { get; } = new();
 
-    /// <summary>Whether requests wait until other clients have read their results.</summary>
-    public Func<bool> IsMemoryAwaited { get; init; } = static () => false;
-
     public ConditionalWeakTable<AuthUser, Tally> Users { get; } = [];
 
     public BudgetReport Report { get; }
@@ -111,7 +108,7 @@ internal sealed class ClientBudgets
             accounts = [.. _accounts];
         }
 
-        bool isUnderPressure = Used[ClientResource.BufferedBytes] > Limits.BufferedBytes / 2 || IsMemoryAwaited();
+        bool isUnderPressure = Used[ClientResource.BufferedBytes] > Limits.BufferedBytes / 2;
         long excess = accounts.Length - (Limits.Connections * 3 / 4);
         foreach (ClientAccount account in accounts)
         {

@@ -79,7 +79,7 @@ internal ref struct WireWriter
         WriteRaw(content);
     }
 
-    public void WriteRaw(ReadOnlySpan<byte> bytes)
+    public void WriteRaw(scoped ReadOnlySpan<byte> bytes)
     {
         while (bytes.Length > _span.Length - _position)
         {

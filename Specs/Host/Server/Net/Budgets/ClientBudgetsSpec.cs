@@ -115,23 +115,6 @@ public sealed class ClientBudgetsSpec
         }
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Clients_have_short_deadlines_while_requests_wait_for_their_memory(bool isAwaited)
-    {
-        var budgets = new ClientBudgets(_budgets.Limits, new MetricRegistry(), NullLogger.Instance, _time)
-        {
-            IsMemoryAwaited = () => isAwaited,
-        };
-        var connection = new CheckedConnection();
-        budgets.TryOpen(From(1))!.Connection = connection;
-
-        Pass(1);
-
-        Assert.Equal(isAwaited ? ClientDeadlines.UnderPressure : ClientDeadlines.Normal, connection.Deadlines);
-    }
-
     private static IPEndPoint From(byte host) => new(new IPAddress([127, 0, 0, host]), 1);
 
     private static int Exhaust(ClientAccount account, ClientResource resource)
@@ -145,12 +128,5 @@ public sealed class ClientBudgetsSpec
         {
             _time.Advance(TimeSpan.FromSeconds(1));
         }
-    }
-
-    private sealed class CheckedConnection : IBudgetedConnection
-    {
-        public ClientDeadlines? Deadlines { get; private set; }
-
-        public void CheckDeadlines(ClientDeadlines deadlines) => Deadlines = deadlines;
     }
 }
