@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace ActorEtcd.Host.Member.Routes;
 
-/// <summary>An RPC. Each policy is a parameter, so that none can be forgotten.</summary>
+/// <summary>An RPC. The policies of every RPC are parameters, so that none can be forgotten.</summary>
 /// <param name="Class">The most that a call needs of its member. A serializable request needs less.</param>
 /// <param name="Audited">
 /// Decodes a request for its audit record. Null if the record has no details, or if the store's codec decodes them.

@@ -64,6 +64,16 @@ public sealed partial class RouteAccessSpec(GuardedMember member, JwtMember jwtM
         static route => route.Repetition == Repetition.Idempotent
             && route.Auditing is Auditing.Writes or Auditing.Administration);
 
+    /// <summary>Membership changes carry their requester. The other three change no replicated state.</summary>
+    [Fact]
+    public void Change_that_only_root_may_make_is_checked_against_the_current_users() => Assert.Equal(
+        ["Defragment", "MemberAdd", "MemberPromote", "MemberRemove", "MemberUpdate", "MoveLeader", "Snapshot"],
+        Rpcs.All
+            .Where(static route => route is { Requires: Requirement.Root, NeedsCurrentUsers: false })
+            .Where(static route => route.Auditing is Auditing.Writes or Auditing.Administration)
+            .Select(static route => route.Method)
+            .Order(StringComparer.Ordinal));
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
