@@ -46,18 +46,21 @@ class Processes:
     def __init__(self):
         self.home = tempfile.mkdtemp(prefix="actor-etcd-benchmark-")
         self.running = {}
+        self._has_ended = False
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
-        self.kill_all()
+        self.end()
         shutil.rmtree(self.home)
 
     def path(self, name):
         return os.path.join(self.home, name)
 
     def launch(self, member, command, variables=()):
+        if self._has_ended:  # Another thread may be in the middle of a restart.
+            raise ChildProcessError(f"m{member} was not started, because the run has ended")
         with open(self.path(f"m{member}.log"), "a") as log:
             self.running[member] = subprocess.Popen(
                 command, cwd=self.home, env={**os.environ, **dict(variables)}, stdout=log, stderr=log)
@@ -70,14 +73,16 @@ class Processes:
         finally:
             process.kill()
 
-    def kill_all(self):
+    def end(self):
+        self._has_ended = True
         for member in list(self.running):
             self.kill(member)
 
     def check_running(self):
         for member, process in list(self.running.items()):
             if process.poll() is not None:
-                raise SystemExit(f"m{member} has exited with {process.returncode}: {self.log(f'm{member}')[-2000:]}")
+                last_words = self.log(f"m{member}")[-2000:]
+                raise ChildProcessError(f"m{member} has exited with {process.returncode}: {last_words}")
 
     def retry(self, work, seconds=120, pause=0.1):
         """Repeats `work` while it raises RuntimeError, unless a member has exited."""

@@ -225,10 +225,10 @@ def main():
     cluster = Cluster(os.path.abspath(options.ours))
     try:
         problems = asyncio.run(soak(cluster, options))
-    except (RuntimeError, SystemExit, subprocess.TimeoutExpired) as failure:
+    except (RuntimeError, ChildProcessError, subprocess.TimeoutExpired) as failure:
         problems = [str(failure)]
     finally:
-        cluster.kill_all()
+        cluster.end()
     if problems:
         sys.exit("\n".join(["FAILED:", *problems, f"the logs and the data are in {cluster.home}"]))
     shutil.rmtree(cluster.home)
