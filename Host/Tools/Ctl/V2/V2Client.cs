@@ -66,7 +66,7 @@ internal sealed class V2Client : IDisposable
         }
 
         var endpoints = EndpointsOf(context);
-        if (endpoints.Exists(static url => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase)))
+        if (endpoints.TrueForAll(static url => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase)))
         {
             OpenSslLibrary.Require();
         }

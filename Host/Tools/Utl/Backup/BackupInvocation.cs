@@ -55,7 +55,14 @@ internal sealed class BackupInvocation : ITimelineSource
             throw CtlException.BadArguments($"{name} requires exactly one argument, the cluster's --backup-url");
         }
 
-        OpenSslLibrary.Require();
+        // Unencrypted files are listed and verified without a hash of OpenSSL's.
+        var isPlain = url.StartsWith("file:", StringComparison.OrdinalIgnoreCase)
+            && arguments.Given("backup-key-file") is null;
+        if (!isPlain || name is "backup restore" or "backup undo")
+        {
+            OpenSslLibrary.Require();
+        }
+
         return arguments.OnConsoleAsync(RunOnAsync);
 
         async Task<int> RunOnAsync(CtlConsole console)

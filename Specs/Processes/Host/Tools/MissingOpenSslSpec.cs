@@ -23,7 +23,7 @@ public sealed class MissingOpenSslSpec
     [InlineData("demo --port PORT", 2)]
     [InlineData("diagnose --endpoints https://127.0.0.1:PORT", CtlExit.BadArguments)]
     [InlineData("recover --from s.db --data-dir recovered")]
-    [InlineData("utl backup list file:///backup")]
+    [InlineData("utl backup list file:///backup --backup-key-file key")]
     public async Task Tool_that_needs_the_library_names_it(string command, int expectedExit = CtlExit.Error)
     {
         var (exitCode, errors) = await RunAsync(command);
@@ -38,6 +38,14 @@ public sealed class MissingOpenSslSpec
         var (_, errors) = await RunAsync("ctl --endpoints https://127.0.0.1:PORT get k", api: "2");
 
         Assert.Contains("OpenSSL is missing", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Unencrypted_backup_is_still_read()
+    {
+        var (_, errors) = await RunAsync("utl backup list file:///nowhere");
+
+        Assert.Contains("that its volume is mounted", errors, StringComparison.Ordinal);
     }
 
     [Fact]
