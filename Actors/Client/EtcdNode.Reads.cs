@@ -41,6 +41,14 @@ public sealed partial class EtcdNode
         return ReadAsync(request, request.Serializable, ReadRange, credentials, caller);
     }
 
+    /// <summary>Reads a range that <see cref="KeyListing.Serves"/>, with the checks of any other range.</summary>
+    internal ValueTask<KeyListing> ListKeysAsync(RangeRequest request, Credentials credentials, IRemoteCaller caller)
+    {
+        RequestValidation.Check(request);
+        Applied.CountRange();
+        return ReadAsync(request, request.Serializable, ReadListing, credentials, caller);
+    }
+
     private async ValueTask<TResult> ReadAsync<TRequest, TResult>(
         TRequest request, bool isSerializable, Func<EtcdNode, TRequest, TResult> read, Credentials credentials, IRemoteCaller? caller)
         where TRequest : RequestOp
@@ -115,12 +123,19 @@ public sealed partial class EtcdNode
     }
 
     private static RangeResult ReadRange(EtcdNode node, RangeRequest request)
+        => ReadMeasured(node, request, static (view, request) => view.Range(request));
+
+    private static KeyListing ReadListing(EtcdNode node, RangeRequest request)
+        => ReadMeasured(node, request, static (view, request) => view.ListKeys(request));
+
+    private static TResult ReadMeasured<TResult>(
+        EtcdNode node, RangeRequest request, Func<StoreView, RangeRequest, TResult> read)
     {
         var begun = node.Settings.Reads.RangeBegins();
         var isSuccess = false;
         try
         {
-            var result = node.Range(node.View, request);
+            var result = node.ReadIntact(node.View, request, read);
             isSuccess = true;
             return result;
         }

@@ -56,19 +56,8 @@ public enum SortTarget
 /// <summary>
 /// etcd: <c>RangeResponse</c>. Each of <paramref name="Kvs"/> is an encoded <c>mvccpb.KeyValue</c>, ready to be sent.
 /// </summary>
-public sealed record RangeResult(long Revision, ImmutableArray<ReadOnlyMemory<byte>> Kvs, bool More, long Count)
-    : OpResult(Revision)
-{
-    private readonly ImmutableArray<ReadOnlyMemory<byte>> _kvs = Kvs;
-
-    /// <summary>The encoded records.</summary>
-    [JsonConverter(typeof(RecordsJsonConverter))]
-    public ImmutableArray<ReadOnlyMemory<byte>> Kvs
-    {
-        get => Deferred?.Encoded ?? _kvs;
-        init => (_kvs, Deferred) = (value, null);
-    }
-
-    /// <summary>Stands for <see cref="Kvs"/> in the result of a keys-only range.</summary>
-    internal IDeferredRecords? Deferred { get; init; }
-}
+public sealed record RangeResult(
+    long Revision,
+    [property: JsonConverter(typeof(RecordsJsonConverter))] ImmutableArray<ReadOnlyMemory<byte>> Kvs,
+    bool More,
+    long Count) : OpResult(Revision);

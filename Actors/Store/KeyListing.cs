@@ -1,53 +1,93 @@
-using System.Collections.Immutable;
 using ActorEtcd.Messages;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Store;
 
 /// <summary>
-/// The records of a keys-only range. The server encodes them as its client reads, so a result that waits for a slow
-/// client holds no copy of the keys, just as one with values holds none of the values.
+/// A keys-only range in the order of the index, for a client that may read slowly. A <see cref="RangeResult"/> would
+/// hold a copy of every key until then. This holds the index of one view, and walks it again as the client reads.
 /// </summary>
-internal sealed class KeyListing(ImmutableArray<ListedKey> keys) : IDeferredRecords
+internal sealed class KeyListing
 {
-    /// <summary>Below the size of large objects.</summary>
-    private const int ChunkBytesMax = 64 * 1024;
+    private const int BatchKeys = 32;
 
-    private ImmutableArray<ReadOnlyMemory<byte>> _encoded;
+    private readonly KeyTree _index;
+    private readonly RangeRequest _request;
+    private readonly long _revision;
 
-    public ImmutableArray<ListedKey> Keys => keys;
-
-    public int Count => keys.Length;
-
-    public ImmutableArray<ReadOnlyMemory<byte>> Encoded
+    /// <exception cref="EtcdException">FutureRev or Compacted.</exception>
+    /// <exception cref="SegmentCorruptedException">The record of a key with a lease is corrupt.</exception>
+    public KeyListing(KeyTree index, RangeRequest request, long currentRevision, long compactRevision)
     {
-        get
+        var counted = RangeEvaluation.Run(index, request with { CountOnly = true }, currentRevision, compactRevision);
+        (_index, _request, _revision) = (index, request, request.Revision > 0 ? request.Revision : currentRevision);
+        Length = request.Limit > 0 ? Math.Min(request.Limit, counted.Count) : counted.Count;
+        Summary = counted with { More = Length < counted.Count };
+        foreach (var batch in Batches())
         {
-            if (_encoded.IsDefault)
+            foreach (ref readonly var key in batch.Span)
             {
-                ImmutableInterlocked.InterlockedInitialize(ref _encoded, Encode());
+                DelimitedBytes += Varint.Size((ulong)key.Size) + key.Size;
             }
-
-            return _encoded;
         }
     }
 
-    // The records share a few arrays.
-    private ImmutableArray<ReadOnlyMemory<byte>> Encode()
+    /// <summary>The result without its records.</summary>
+    public RangeResult Summary { get; }
+
+    /// <summary>The number of records.</summary>
+    public long Length { get; }
+
+    /// <summary>The size of the encoded records, each with its length before it.</summary>
+    public long DelimitedBytes { get; }
+
+    public static bool Serves(RangeRequest request)
+        => request is { KeysOnly: true, CountOnly: false, RangeEnd.IsEmpty: false }
+            && !RangeEvaluation.SelectsAfterwards(request);
+
+    /// <summary>The records in order. Each batch overwrites the one before it.</summary>
+    public IEnumerable<ReadOnlyMemory<ListedKey>> Batches()
     {
-        var records = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>(keys.Length);
-        var (chunk, used) = (Array.Empty<byte>(), 0);
-        foreach (var key in keys)
+        var batch = new ListedKey[Math.Min(BatchKeys, Length)];
+        Bytes? last = null;
+        for (var left = Length; left > 0; left -= batch.Length)
         {
-            var size = key.Size;
-            if (size > chunk.Length - used)
+            var keys = batch.AsMemory(0, (int)Math.Min(batch.Length, left));
+            Fill(keys.Span, last);
+            last = keys.Span[^1].Key;
+            yield return keys;
+        }
+    }
+
+    private void Fill(Span<ListedKey> keys, Bytes? after)
+    {
+        var filler = new Filler { Left = keys, Revision = _revision, SkipsNext = after is not null };
+        var isLatest = _revision == Summary.Revision;
+        _index.Visit(new(after ?? _request.Key, _request.RangeEnd), ref filler, skipsDeleted: isLatest);
+        if (!filler.Left.IsEmpty)
+        {
+            throw new InvariantViolatedException($"a listing of {Length} keys at revision {_revision} ended early");
+        }
+    }
+
+    private ref struct Filler : IKeyVisitor
+    {
+        public Span<ListedKey> Left;
+        public long Revision;
+
+        /// <summary>A later batch begins at the last key of the one before it.</summary>
+        public bool SkipsNext;
+
+        public bool Visit(Bytes key, RevisionNode head)
+        {
+            if (!SkipsNext && head.At(Revision) is { IsTombstone: false } node)
             {
-                (chunk, used) = (new byte[Math.Max(size, Math.Min(2 * chunk.Length, ChunkBytesMax))], 0);
+                Left[0] = ListedKey.Of(key, node);
+                Left = Left[1..];
             }
 
-            records.Add(chunk.AsMemory(used, size));
-            used += key.WriteTo(chunk.AsSpan(used));
+            SkipsNext = false;
+            return !Left.IsEmpty;
         }
-
-        return records.MoveToImmutable();
     }
 }

@@ -1,6 +1,6 @@
 namespace ActorEtcd.Store;
 
-/// <summary>A record without its value. It refers to the key in the index or in the stored record.</summary>
+/// <summary>A record without its value. It refers to the key in the index.</summary>
 internal readonly record struct ListedKey(Bytes Key, long Create, long Mod, long Version, LeaseId Lease)
 {
     /// <summary>The length of the encoded <c>mvccpb.KeyValue</c>.</summary>
@@ -12,13 +12,6 @@ internal readonly record struct ListedKey(Bytes Key, long Create, long Mod, long
         var (created, version, hasLease) = node.Generation;
         var lease = hasLease ? KeyValue.Parse(node.Record().Span).Lease : LeaseId.None;
         return new(key, created, node.Main, version, lease);
-    }
-
-    public static ListedKey Of(ReadOnlyMemory<byte> record)
-    {
-        var kv = KeyValue.Parse(record.Span);
-        _ = record.Span.Overlaps(kv.Key, out var offset);
-        return new(record.Slice(offset, kv.Key.Length), kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease);
     }
 
     /// <summary>Encodes the record, and returns its length.</summary>

@@ -65,9 +65,7 @@ internal static class RangeEvaluation
             }
         }
 
-        return request.KeysOnly
-            ? Listing(currentRevision, [.. nodes.Select(static node => ListedKey.Of(node.Record()))], more, count)
-            : new RangeResult(currentRevision, Records(nodes), more, count);
+        return new RangeResult(currentRevision, Records(nodes, request.KeysOnly), more, count);
     }
 
     public static long Count(KeyTree keys, KeyBounds range, long revision, bool isLatest)
@@ -98,17 +96,14 @@ internal static class RangeEvaluation
     {
         var isLatest = revision == currentRevision;
         var count = Count(keys, range, revision, isLatest);
-        var records = ImmutableArray.CreateBuilder<ListedKey>((int)(limit > 0 ? Math.Min(limit, count) : count));
-        var lister = new KeyLister(records, revision);
+        var records = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>((int)(limit > 0 ? Math.Min(limit, count) : count));
+        var lister = new KeyLister(records, new KeysOnlyRecords(), revision);
         keys.Visit(range, ref lister, skipsDeleted: isLatest);
         var more = records.Count < count;
-        return Listing(currentRevision, records.DrainToImmutable(), more, count);
+        return new RangeResult(currentRevision, records.DrainToImmutable(), more, count);
     }
 
-    private static RangeResult Listing(long revision, ImmutableArray<ListedKey> keys, bool more, long count)
-        => new(revision, [], more, count) { Deferred = new KeyListing(keys) };
-
-    private static bool SelectsAfterwards(RangeRequest request) =>
+    public static bool SelectsAfterwards(RangeRequest request) =>
         request.SortOrder is not (SortOrder.None or SortOrder.Ascend) || request.SortTarget != SortTarget.Key || HasFilters(request);
 
     /// <summary>
@@ -129,7 +124,7 @@ internal static class RangeEvaluation
         request.MinModRevision != 0 || request.MaxModRevision != 0
         || request.MinCreateRevision != 0 || request.MaxCreateRevision != 0;
 
-    private static ImmutableArray<ReadOnlyMemory<byte>> Records(List<RevisionNode> nodes)
+    private static ImmutableArray<ReadOnlyMemory<byte>> Records(List<RevisionNode> nodes, bool keysOnly)
     {
         if (nodes.Count == 0)
         {
@@ -139,7 +134,8 @@ internal static class RangeEvaluation
         var records = new ReadOnlyMemory<byte>[nodes.Count];
         for (var index = 0; index < records.Length; index++)
         {
-            records[index] = nodes[index].Record();
+            var record = nodes[index].Record();
+            records[index] = keysOnly ? KeyValueEncoding.WithoutValue(record.Span) : record;
         }
 
         return ImmutableCollectionsMarshal.AsImmutableArray(records);
@@ -157,13 +153,13 @@ internal static class RangeEvaluation
         }
     }
 
-    private readonly struct KeyLister(ImmutableArray<ListedKey>.Builder records, long revision) : IKeyVisitor
+    private readonly struct KeyLister(ImmutableArray<ReadOnlyMemory<byte>>.Builder records, KeysOnlyRecords encoder, long revision) : IKeyVisitor
     {
         public bool Visit(Bytes key, RevisionNode head)
         {
             if (head.At(revision) is { IsTombstone: false } node)
             {
-                records.Add(ListedKey.Of(key, node));
+                records.Add(encoder.Encode(ListedKey.Of(key, node)));
             }
 
             return records.Count < records.Capacity;

@@ -121,6 +121,9 @@ public sealed class StoreView
     public RangeResult Range(RangeRequest request) =>
         RangeEvaluation.Run(Keys, request, Revision, CompactRevision);
 
+    /// <summary>Like <see cref="Range"/>, for a request that <see cref="KeyListing.Serves"/>.</summary>
+    internal KeyListing ListKeys(RangeRequest request) => new(Keys, request, Revision, CompactRevision);
+
     /// <summary>Evaluates a transaction that only reads. Throws <see cref="EtcdException"/> with FutureRev or Compacted.</summary>
     internal TxnResult Txn(TxnRequest request) => TxnReads.Run(Keys, request, Revision, CompactRevision);
 

@@ -54,13 +54,29 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
 
     private ValueTask Range(GrpcCall call)
     {
-        var result = node.RangeAsync(Decode(call, KvCodec.ReadRange), Identity(call), call);
-        if (result.IsCompletedSuccessfully)
+        var request = Decode(call, KvCodec.ReadRange);
+        if (Store.KeyListing.Serves(request))
         {
-            return RespondAsync(call, result.Result);
+            return ListKeysAsync(call, request);
         }
 
-        return RespondWhenDoneAsync(call, result);
+        var result = node.RangeAsync(request, Identity(call), call);
+        if (result.IsCompletedSuccessfully)
+        {
+            return RespondAsync(call, result.Result, request);
+        }
+
+        return RespondWhenDoneAsync(call, result, request);
+    }
+
+    private async ValueTask ListKeysAsync(GrpcCall call, Messages.RangeRequest request)
+    {
+        var listing = await call.WithinDeadline(node.ListKeysAsync(request, Identity(call), call));
+        call.Audit?.Response = listing.Summary;
+
+        // It keeps the index of its view alive, which later writes replace.
+        call.HoldResult(listing.Length, isRefusable: true);
+        await call.RespondAsync(new KeyListingResponse(headers.At(listing.Summary.Revision), listing));
     }
 
     private ValueTask Put(GrpcCall call)
@@ -79,7 +95,10 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
         => RespondWhenDoneAsync(call, node.DeleteRangeAsync(Decode(call, KvCodec.ReadDeleteRange), Credentials(call)));
 
     private ValueTask Txn(GrpcCall call)
-        => RespondWhenDoneAsync(call, node.TxnAsync(DecodeTxn(call), Credentials(call), call));
+    {
+        var request = DecodeTxn(call);
+        return RespondWhenDoneAsync(call, node.TxnAsync(request, Credentials(call), call), request);
+    }
 
     private async ValueTask<CompactionResponse> CompactAsync(Protos.Etcdserverpb.CompactionRequest request, GrpcCall call)
     {
@@ -107,22 +126,32 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
     private static GrpcStatusException Refused(MalformedMessageException malformed)
         => new(StatusCode.Internal, $"grpc: error unmarshalling request: {malformed.Message}");
 
-    private async ValueTask RespondWhenDoneAsync(GrpcCall call, ValueTask<RangeResult> result)
-        => await RespondAsync(call, await call.WithinDeadline(result));
+    private async ValueTask RespondWhenDoneAsync(GrpcCall call, ValueTask<RangeResult> result, Messages.RequestOp read)
+        => await RespondAsync(call, await call.WithinDeadline(result), read);
 
-    private async ValueTask RespondWhenDoneAsync(GrpcCall call, ValueTask<OpResult> result)
-        => await RespondAsync(call, await call.WithinDeadline(result));
+    private async ValueTask RespondWhenDoneAsync(
+        GrpcCall call, ValueTask<OpResult> result, Messages.RequestOp? read = null)
+        => await RespondAsync(call, await call.WithinDeadline(result), read);
 
-    private ValueTask RespondAsync(GrpcCall call, OpResult result)
+    /// <param name="read">The request, if it may read keys.</param>
+    private ValueTask RespondAsync(GrpcCall call, OpResult result, Messages.RequestOp? read)
     {
         call.Audit?.Response = result;
-        call.HoldResult(RecordsOf(result), isRefusable: IsRead(result));
+        call.HoldResult(RecordsOf(result), isRefusable: IsRead(result), CopiedBytesOf(read, result));
         return call.RespondAsync(new OpResponse(headers.At(result.Revision), result));
     }
 
+    /// <summary>A keys-only result has a copy of each key, where others refer to the stored records.</summary>
+    internal static long CopiedBytesOf(Messages.RequestOp? request, OpResult result) => (request, result) switch
+    {
+        (Messages.RangeRequest { KeysOnly: true }, RangeResult range) => range.Kvs.Sum(static kv => (long)kv.Length),
+        (Messages.TxnRequest txn, TxnResult done)
+            => (done.Succeeded ? txn.Success : txn.Failure).Zip(done.Responses, CopiedBytesOf).Sum(),
+        _ => 0,
+    };
+
     private static long RecordsOf(OpResult result) => result switch
     {
-        RangeResult { Deferred: { } records } => records.Count,
         RangeResult { Kvs.IsDefault: false } range => range.Kvs.Length,
         DeleteRangeResult { PrevKvs.IsDefault: false } delete => delete.PrevKvs.Length,
         TxnResult txn => txn.Responses.Aggregate(0L, static (sum, response) => sum + RecordsOf(response)),

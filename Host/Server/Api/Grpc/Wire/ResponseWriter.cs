@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using ActorEtcd.Messages;
-using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
@@ -22,7 +21,7 @@ internal static class ResponseWriter
     public static long SizeOf(in ResponseHeaderFields header, OpResult result) =>
         WireSize.Delimited(header.ComputeSize()) + result switch
         {
-            RangeResult r => SizeOfRecords(r) + WireSize.Field(r.More) + WireSize.Field(r.Count),
+            RangeResult r => SizeOfRecords(r.Kvs) + WireSize.Field(r.More) + WireSize.Field(r.Count),
             PutResult r => r.PrevKv is { } prev ? WireSize.Delimited(prev.Length) : 0,
             DeleteRangeResult r => WireSize.Field(r.Deleted) + SizeOfRecords(r.PrevKvs),
             TxnResult r => WireSize.Field(r.Succeeded) + SizeOfResponses(r.Responses),
@@ -35,7 +34,7 @@ internal static class ResponseWriter
         switch (result)
         {
             case RangeResult r:
-                WriteRecords(ref writer, r);
+                WriteRecords(ref writer, 2, r.Kvs);
                 writer.WriteField(3, r.More);
                 writer.WriteField(4, r.Count);
                 break;
@@ -68,7 +67,7 @@ internal static class ResponseWriter
         {
             case RangeResult r:
                 yield return Encode(scratch, (ref writer) => WriteHeader(ref writer, header));
-                foreach (ReadOnlyMemory<byte> piece in PiecesOfRecords(r, scratch))
+                foreach (ReadOnlyMemory<byte> piece in PiecesOf(2, r.Kvs, scratch))
                 {
                     yield return piece;
                 }
@@ -114,26 +113,6 @@ internal static class ResponseWriter
         writer.WriteDelimiter(Header, header.ComputeSize());
         header.WriteTo(ref writer);
     }
-
-    private static long SizeOfRecords(RangeResult range)
-        => range.Deferred is KeyListing listing ? KeyListingWriter.SizeOf(listing) : SizeOfRecords(range.Kvs);
-
-    private static void WriteRecords(ref WireWriter writer, RangeResult range)
-    {
-        if (range.Deferred is KeyListing listing)
-        {
-            KeyListingWriter.Write(ref writer, listing);
-        }
-        else
-        {
-            WriteRecords(ref writer, 2, range.Kvs);
-        }
-    }
-
-    private static IEnumerable<ReadOnlyMemory<byte>> PiecesOfRecords(RangeResult range, ArrayBufferWriter<byte> scratch)
-        => range.Deferred is KeyListing listing
-            ? KeyListingWriter.Pieces(listing, scratch)
-            : PiecesOf(2, range.Kvs, scratch);
 
     private static long SizeOfRecords(ImmutableArray<ReadOnlyMemory<byte>> records)
     {

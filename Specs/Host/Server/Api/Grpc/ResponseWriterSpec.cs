@@ -2,10 +2,8 @@ using System.Buffers;
 using System.Collections.Immutable;
 using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Messages;
-using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Specs.Actors.Messages;
 using ActorEtcd.Specs.Support;
-using ActorEtcd.Store;
 using Google.Protobuf;
 using Xunit;
 using Mvcc = ActorEtcd.Host.Protos.Mvccpb;
@@ -111,26 +109,6 @@ public sealed class ResponseWriterSpec
         }
     }
 
-    [Theory]
-    [InlineData(SortOrder.None)]
-    [InlineData(SortOrder.Descend)]
-    public void Keys_only_range_is_read_and_sent_without_copying_the_keys(SortOrder order)
-    {
-        const int Keys = 1000, KeyBytes = 4000;
-        var store = new AppliedStore();
-        store.Apply([.. Enumerable.Range(0, Keys).Select(key => AppliedStore.Put($"a{key}".PadRight(KeyBytes), "v"))]);
-        var request = new RangeRequest { Key = "a", RangeEnd = "b", KeysOnly = true, SortOrder = order };
-        long before = GC.GetAllocatedBytesForCurrentThread();
-
-        var response = new OpResponse(default, store.Store.Range(request));
-        long size = response.ComputeSize();
-        long sent = response.Pieces().Sum(static piece => (long)piece.Length);
-
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Keys * KeyBytes / 10);
-        Assert.InRange(size, Keys * KeyBytes, Keys * (KeyBytes + 20));
-        Assert.Equal(size, sent);
-    }
-
     // Encodes into small buffers, so that fields cross buffer boundaries.
     private static byte[] Encode<TPayload>(TPayload payload)
         where TPayload : struct, IGrpcPayload
@@ -154,14 +132,8 @@ public sealed class ResponseWriterSpec
             [.. Enumerable.Range(0, random.Next(0, 5)).Select(_ => Result(random, depth - 1))]),
     };
 
-    private static RangeResult Range(Random random)
-    {
-        var range = new RangeResult(random.Number(), Records(random), random.Next(2) == 0, random.Number());
-        return random.Next(3) > 0 ? range : range with { Deferred = new KeyListing([.. range.Kvs.Select(Listed)]) };
-
-        ListedKey Listed(ReadOnlyMemory<byte> record)
-            => ListedKey.Of(record) with { Key = new string('k', random.Next(1, random.Next(4) == 0 ? 3000 : 40)) };
-    }
+    private static RangeResult Range(Random random) =>
+        new(random.Number(), Records(random), random.Next(2) == 0, random.Number());
 
     private static ImmutableArray<ReadOnlyMemory<byte>> Records(Random random) =>
         [.. Enumerable.Range(0, random.Next(0, random.Next(10) == 0 ? 100 : 8)).Select(_ => (ReadOnlyMemory<byte>)Kv(random).ToByteArray())];
