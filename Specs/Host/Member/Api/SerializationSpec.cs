@@ -6,6 +6,7 @@ using System.Text.Json;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Messages;
+using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Serialization;
 using Xunit;
@@ -46,6 +47,25 @@ public sealed class SerializationSpec(ContractStore.Embedded store) : IClassFixt
                 AssertSurvives(serializer, Wrap(typeof(object), value));
             }
         });
+    }
+
+    /// <summary>Hyperion stores fields in the order of their names, so any change breaks stored values.</summary>
+    [Fact]
+    public void Data_types_keep_their_released_fields()
+    {
+        const string Released = "Specs/Host/Member/Api/SerializedFields.txt";
+        const BindingFlags All = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+        var present = ApiTypes()
+            .Where(static type => !type.IsEnum && !IsHandle(type) && !type.IsAssignableTo(typeof(Exception)))
+            .Select(static type => string.Join(
+                ' ', type.GetFields(All).Select(NameOf).Order(StringComparer.Ordinal).Prepend($"{type.Name}:")))
+            .Distinct();
+
+        string[] changed = [.. present.Except(Repository.Read(Released).Split('\n')).Order(StringComparer.Ordinal)];
+
+        Assert.True(changed is [], $"only a new type may be added to {Released}:\n{string.Join('\n', changed)}");
+
+        static string NameOf(FieldInfo field) => field.Name.Replace("k__BackingField", "", StringComparison.Ordinal);
     }
 
     [Theory]
