@@ -157,7 +157,7 @@ internal sealed class Applier : ILeaseSet
         }
 
         var isOwn = _isOwnRequest(decoded.RequestId);
-        _store.OmitsDeletedValues = !isOwn;
+        _store.OmitsRecords = !isOwn;
         var (result, error) = Execute(decoded.Command, decoded.Requester, entry, out var reason);
         LastOp = decoded.Command is StandbyRequest or QuotaRequest or DeclareUsersRequest ? null
             : (AppliedOps.Of(decoded.Command), error is EtcdError.None or EtcdError.Compacted && result is not V2Result { Error: not null });

@@ -53,6 +53,7 @@ internal sealed partial class MvccStore
         {
             responses.Add(operation switch
             {
+                RangeRequest when OmitsRecords => new RangeResult(VisibleRevision, [], More: false, Count: 0),
                 RangeRequest range => Range(range),
                 PutRequest put => ApplyPut(put, isWholeRequest: false),
                 DeleteRangeRequest delete => ApplyDeleteRange(delete),

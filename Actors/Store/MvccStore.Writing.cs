@@ -54,7 +54,7 @@ internal sealed partial class MvccStore
 
     private DeleteRangeResult ApplyDeleteRange(DeleteRangeRequest request)
     {
-        var prevKvs = request.PrevKv && !OmitsDeletedValues
+        var prevKvs = request.PrevKv && !OmitsRecords
             ? ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>(initialCapacity: 1)
             : null;
         var deleted = 0L;

@@ -81,8 +81,8 @@ internal sealed partial class MvccStore
     /// <summary>How many changes of single keys the <see cref="Changes"/> stand for.</summary>
     public long ChangedKeys { get; private set; }
 
-    /// <summary>Set for a request whose result no client awaits, so that its deletes collect no records.</summary>
-    public bool OmitsDeletedValues { get; set; }
+    /// <summary>Set for a request whose result no client awaits, so that it collects no records.</summary>
+    public bool OmitsRecords { get; set; }
 
     /// <summary>Prefetches the index for keys that are about to be put.</summary>
     public void LookAhead(KeyLookahead keys) => _index.LookAhead(keys);

@@ -40,7 +40,7 @@ public sealed class LargeDeleteSpec : IDisposable
     [Fact]
     public void Delete_of_every_key_allocates_little_more_than_its_tombstones()
     {
-        _store.OmitsDeletedValues = true;
+        _store.OmitsRecords = true;
         var before = GC.GetAllocatedBytesForCurrentThread();
         _store.DeleteRange(All with { PrevKv = true });
 
