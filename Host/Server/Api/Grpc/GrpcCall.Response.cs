@@ -14,7 +14,7 @@ internal sealed partial class GrpcCall
 {
     private const int PrefixBytes = 5;
 
-    /// <summary>A result holds a reference to each record.</summary>
+    /// <summary>A result holds a reference to each record, or for <c>keys_only</c> a little more.</summary>
     private const int ResultBytesPerKey = 32;
 
     private const int CompressorBytes = 384 * 1024;
@@ -114,10 +114,9 @@ internal sealed partial class GrpcCall
     /// <summary>Charges a result that the handler holds while the client reads, until the call ends.</summary>
     /// <param name="keys">The number of records that it refers to.</param>
     /// <param name="isRefusable">Whether the call changed nothing, so that it may still fail with "too many requests".</param>
-    /// <param name="copiedBytes">The size of the copies of keys that it holds.</param>
-    public void HoldResult(long keys, bool isRefusable, long copiedBytes = 0)
+    public void HoldResult(long keys, bool isRefusable)
     {
-        long bytes = Math.Max(keys * ResultBytesPerKey, copiedBytes);
+        long bytes = keys * ResultBytesPerKey;
         if (isRefusable && !_resultCharge.TrySetLarge(bytes))
         {
             throw OverBudget();

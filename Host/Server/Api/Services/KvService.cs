@@ -63,19 +63,17 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
         var result = node.RangeAsync(request, Identity(call), call);
         if (result.IsCompletedSuccessfully)
         {
-            return RespondAsync(call, result.Result, request);
+            return RespondAsync(call, result.Result);
         }
 
-        return RespondWhenDoneAsync(call, result, request);
+        return RespondWhenDoneAsync(call, result);
     }
 
     private async ValueTask ListKeysAsync(GrpcCall call, Messages.RangeRequest request)
     {
         var listing = await call.WithinDeadline(node.ListKeysAsync(request, Identity(call), call));
         call.Audit?.Response = listing.Summary;
-
-        // It keeps the index of its view alive, which later writes replace.
-        call.HoldResult(listing.Length, isRefusable: true);
+        call.HoldResult(listing.Keys.Length, isRefusable: true);
         await call.RespondAsync(new KeyListingResponse(headers.At(listing.Summary.Revision), listing));
     }
 
@@ -95,10 +93,7 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
         => RespondWhenDoneAsync(call, node.DeleteRangeAsync(Decode(call, KvCodec.ReadDeleteRange), Credentials(call)));
 
     private ValueTask Txn(GrpcCall call)
-    {
-        var request = DecodeTxn(call);
-        return RespondWhenDoneAsync(call, node.TxnAsync(request, Credentials(call), call), request);
-    }
+        => RespondWhenDoneAsync(call, node.TxnAsync(DecodeTxn(call), Credentials(call), call));
 
     private async ValueTask<CompactionResponse> CompactAsync(Protos.Etcdserverpb.CompactionRequest request, GrpcCall call)
     {
@@ -126,29 +121,18 @@ internal sealed class KvService(EtcdNode node, ResponseHeaders headers)
     private static GrpcStatusException Refused(MalformedMessageException malformed)
         => new(StatusCode.Internal, $"grpc: error unmarshalling request: {malformed.Message}");
 
-    private async ValueTask RespondWhenDoneAsync(GrpcCall call, ValueTask<RangeResult> result, Messages.RequestOp read)
-        => await RespondAsync(call, await call.WithinDeadline(result), read);
+    private async ValueTask RespondWhenDoneAsync(GrpcCall call, ValueTask<RangeResult> result)
+        => await RespondAsync(call, await call.WithinDeadline(result));
 
-    private async ValueTask RespondWhenDoneAsync(
-        GrpcCall call, ValueTask<OpResult> result, Messages.RequestOp? read = null)
-        => await RespondAsync(call, await call.WithinDeadline(result), read);
+    private async ValueTask RespondWhenDoneAsync(GrpcCall call, ValueTask<OpResult> result)
+        => await RespondAsync(call, await call.WithinDeadline(result));
 
-    /// <param name="read">The request, if it may read keys.</param>
-    private ValueTask RespondAsync(GrpcCall call, OpResult result, Messages.RequestOp? read)
+    private ValueTask RespondAsync(GrpcCall call, OpResult result)
     {
         call.Audit?.Response = result;
-        call.HoldResult(RecordsOf(result), isRefusable: IsRead(result), CopiedBytesOf(read, result));
+        call.HoldResult(RecordsOf(result), isRefusable: IsRead(result));
         return call.RespondAsync(new OpResponse(headers.At(result.Revision), result));
     }
-
-    /// <summary>A keys-only result has a copy of each key, where others refer to the stored records.</summary>
-    internal static long CopiedBytesOf(Messages.RequestOp? request, OpResult result) => (request, result) switch
-    {
-        (Messages.RangeRequest { KeysOnly: true }, RangeResult range) => range.Kvs.Sum(static kv => (long)kv.Length),
-        (Messages.TxnRequest txn, TxnResult done)
-            => (done.Succeeded ? txn.Success : txn.Failure).Zip(done.Responses, CopiedBytesOf).Sum(),
-        _ => 0,
-    };
 
     private static long RecordsOf(OpResult result) => result switch
     {

@@ -16,7 +16,7 @@ internal readonly struct KeyListingResponse(ResponseHeaderFields header, KeyList
 
     // Each record also has a tag of one byte.
     public long ComputeSize()
-        => ResponseWriter.SizeOf(_header, _listing.Summary) + _listing.Length + _listing.DelimitedBytes;
+        => ResponseWriter.SizeOf(_header, _listing.Summary) + _listing.Keys.Length + _listing.DelimitedBytes;
 
     public void WriteTo(ref WireWriter writer)
     {
@@ -31,22 +31,19 @@ internal readonly struct KeyListingResponse(ResponseHeaderFields header, KeyList
     {
         var (fields, summary, scratch) = (_header, _listing.Summary, new ArrayBufferWriter<byte>());
         yield return ResponseWriter.Encode(scratch, (ref writer) => ResponseWriter.WriteHeader(ref writer, fields));
-        foreach (var batch in _listing.Batches())
+        for (int next = 0; next < _listing.Keys.Length;)
         {
-            for (int next = 0; next < batch.Length;)
+            var key = _listing.Keys.Span[next];
+            if (IsShort(key))
             {
-                var key = batch.Span[next];
-                if (IsShort(key))
-                {
-                    yield return EncodeShortKeys(scratch, batch.Span, ref next);
-                    continue;
-                }
-
-                yield return EncodePart(scratch, key, WriteBeforeKey);
-                yield return key.Key.Memory;
-                yield return EncodePart(scratch, key, WriteAfterKey);
-                next++;
+                yield return EncodeShortKeys(scratch, _listing.Keys.Span, ref next);
+                continue;
             }
+
+            yield return EncodePart(scratch, key, WriteBeforeKey);
+            yield return key.Key.Memory;
+            yield return EncodePart(scratch, key, WriteAfterKey);
+            next++;
         }
 
         yield return ResponseWriter.Encode(scratch, (ref writer) =>

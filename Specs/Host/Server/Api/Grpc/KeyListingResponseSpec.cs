@@ -1,6 +1,7 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using ActorEtcd.Host.Server.Api.Grpc.Wire;
-using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Specs.Support;
@@ -49,26 +50,35 @@ public sealed class KeyListingResponseSpec(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Listing_is_read_and_sent_without_memory_for_its_keys()
+    public void Listing_is_read_and_sent_without_a_copy_of_its_keys()
     {
         var view = PutLongKeys();
         var before = GC.GetAllocatedBytesForCurrentThread();
 
         var sent = new KeyListingResponse(default, view.ListKeys(All)).Pieces().Sum(static piece => piece.Length);
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 * LongKeys);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 * LongKeys);
         Assert.InRange(sent, LongKeys * LongKeyBytes, LongKeys * (LongKeyBytes + 20));
     }
 
     [Fact]
-    public void Transaction_is_charged_for_the_keys_that_it_copies_and_not_for_stored_records()
+    public void Listing_does_not_keep_other_keys_alive()
     {
-        var sorted = All with { SortOrder = SortOrder.Descend };
-        var txn = new TxnRequest([], [All with { KeysOnly = false }, new TxnRequest([], [sorted], [])], [All, All]);
+        var (listing, otherKey) = ListBesideAnotherKey();
 
-        var copied = KvService.CopiedBytesOf(txn, PutLongKeys().Txn(txn));
+        GC.Collect();
 
-        Assert.InRange(copied, LongKeys * LongKeyBytes, LongKeys * (LongKeyBytes + 20));
+        Assert.False(otherKey.IsAlive);
+        Assert.Equal(1, listing.Keys.Length);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static (KeyListing Listing, WeakReference OtherKey) ListBesideAnotherKey()
+    {
+        var view = new AppliedStore().Apply(AppliedStore.Put("a1", ""), AppliedStore.Put("b1", "")).View;
+        var other = view.ListKeys(All with { Key = "b", RangeEnd = "c" }).Keys.Span[0].Key;
+        Assert.True(MemoryMarshal.TryGetArray(other.Memory, out var bytes));
+        return (view.ListKeys(All), new WeakReference(bytes.Array));
     }
 
     private static string KeyOf(Random random)
