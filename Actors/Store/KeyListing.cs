@@ -1,11 +1,12 @@
+using System.Runtime.InteropServices;
 using ActorEtcd.Messages;
 using ActorEtcd.Wire;
 
 namespace ActorEtcd.Store;
 
 /// <summary>
-/// A keys-only range in the order of the index, for a client that may read slowly. A <see cref="RangeResult"/> would
-/// hold a copy of every key until then. This refers to the keys, but not to the index, which later writes replace.
+/// A keys-only range in the order of the index, which reads only the records of keys with a lease. A client may take
+/// it slowly, so it refers to the keys without copying them, and not to the index, which later writes replace.
 /// </summary>
 internal sealed class KeyListing
 {
@@ -37,6 +38,18 @@ internal sealed class KeyListing
     public static bool Serves(RangeRequest request)
         => request is { KeysOnly: true, CountOnly: false, RangeEnd.IsEmpty: false }
             && !RangeEvaluation.SelectsAfterwards(request);
+
+    /// <summary>Copies every key.</summary>
+    public RangeResult ToResult()
+    {
+        var (encoder, records) = (new KeysOnlyRecords(), new ReadOnlyMemory<byte>[Keys.Length]);
+        for (var index = 0; index < records.Length; index++)
+        {
+            records[index] = encoder.Encode(Keys.Span[index]);
+        }
+
+        return Summary with { Kvs = ImmutableCollectionsMarshal.AsImmutableArray(records) };
+    }
 
     private ref struct Filler : IKeyVisitor
     {

@@ -50,11 +50,14 @@ internal static class KeyValueEncoding
     public static byte[] EncodeDeletion(ReadOnlySpan<byte> key, long modRevision) =>
         Encode(key, create: 0, modRevision, version: 0, value: default, LeaseId.None);
 
-    /// <summary>Encodes the record without its value, for keys-only requests.</summary>
-    public static byte[] WithoutValue(ReadOnlySpan<byte> record)
+    /// <summary>The record without its value, for keys-only requests. It is copied only if a lease follows.</summary>
+    public static ReadOnlyMemory<byte> WithoutValue(ReadOnlyMemory<byte> record)
     {
-        var kv = KeyValue.Parse(record);
-        return Encode(kv.Key, kv.CreateRevision, kv.ModRevision, kv.Version, value: default, kv.Lease);
+        var kv = KeyValue.Parse(record.Span);
+        var endsWithValue = kv.Value.IsEmpty || kv.Value == record.Span[^kv.Value.Length..];
+        return endsWithValue
+            ? record[..^SizeOfBytes(kv.Value.Length)]
+            : Encode(kv.Key, kv.CreateRevision, kv.ModRevision, kv.Version, value: default, kv.Lease);
     }
 
     private static int SizeOfBytes(int length) => length == 0 ? 0 : 1 + Varint.Size((ulong)length) + length;

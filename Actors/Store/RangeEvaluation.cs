@@ -37,11 +37,6 @@ internal static class RangeEvaluation
             return One(keys, request, revision, currentRevision);
         }
 
-        if (request.KeysOnly && !selects)
-        {
-            return ListKeys(keys, range, request.Limit, revision, currentRevision);
-        }
-
         var collector = new Collector
         {
             Nodes = new List<RevisionNode>(range.IsSingle ? 1 : 16),
@@ -88,19 +83,8 @@ internal static class RangeEvaluation
         }
 
         var record = node.Record();
-        var kv = request.KeysOnly ? KeyValueEncoding.WithoutValue(record.Span) : record;
+        var kv = request.KeysOnly ? KeyValueEncoding.WithoutValue(record) : record;
         return new RangeResult(currentRevision, [kv], More: false, Count: 1);
-    }
-
-    private static RangeResult ListKeys(KeyTree keys, KeyBounds range, long limit, long revision, long currentRevision)
-    {
-        var isLatest = revision == currentRevision;
-        var count = Count(keys, range, revision, isLatest);
-        var records = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>((int)(limit > 0 ? Math.Min(limit, count) : count));
-        var lister = new KeyLister(records, new KeysOnlyRecords(), revision);
-        keys.Visit(range, ref lister, skipsDeleted: isLatest);
-        var more = records.Count < count;
-        return new RangeResult(currentRevision, records.DrainToImmutable(), more, count);
     }
 
     public static bool SelectsAfterwards(RangeRequest request) =>
@@ -135,7 +119,7 @@ internal static class RangeEvaluation
         for (var index = 0; index < records.Length; index++)
         {
             var record = nodes[index].Record();
-            records[index] = keysOnly ? KeyValueEncoding.WithoutValue(record.Span) : record;
+            records[index] = keysOnly ? KeyValueEncoding.WithoutValue(record) : record;
         }
 
         return ImmutableCollectionsMarshal.AsImmutableArray(records);
@@ -150,19 +134,6 @@ internal static class RangeEvaluation
         {
             Count += head.At(Revision) is { IsTombstone: false } ? 1 : 0;
             return true;
-        }
-    }
-
-    private readonly struct KeyLister(ImmutableArray<ReadOnlyMemory<byte>>.Builder records, KeysOnlyRecords encoder, long revision) : IKeyVisitor
-    {
-        public bool Visit(Bytes key, RevisionNode head)
-        {
-            if (head.At(revision) is { IsTombstone: false } node)
-            {
-                records.Add(encoder.Encode(ListedKey.Of(key, node)));
-            }
-
-            return records.Count < records.Capacity;
         }
     }
 

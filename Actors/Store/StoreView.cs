@@ -118,8 +118,9 @@ public sealed class StoreView
     }
 
     /// <summary>Throws <see cref="EtcdException"/> with FutureRev or Compacted.</summary>
-    public RangeResult Range(RangeRequest request) =>
-        RangeEvaluation.Run(Keys, request, Revision, CompactRevision);
+    public RangeResult Range(RangeRequest request) => KeyListing.Serves(request)
+        ? ListKeys(request).ToResult()
+        : RangeEvaluation.Run(Keys, request, Revision, CompactRevision);
 
     /// <summary>Like <see cref="Range"/>, for a request that <see cref="KeyListing.Serves"/>.</summary>
     internal KeyListing ListKeys(RangeRequest request) => new(Keys, request, Revision, CompactRevision);

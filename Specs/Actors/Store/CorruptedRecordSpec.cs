@@ -61,7 +61,7 @@ public sealed class CorruptedRecordSpec(ITestOutputHelper output)
         }
 
         var view = store.Publish(1, 1).View;
-        var expected = Texts([.. view.Range(Everything).Kvs.Select(static record => KeyValueEncoding.WithoutValue(record.Span))]);
+        var expected = Texts([.. view.Range(Everything).Kvs.Select(KeyValueEncoding.WithoutValue)]);
         _storage.RotLastRecords();
 
         Assert.Throws<SegmentCorruptedException>(() => view.Range(Everything));

@@ -9,5 +9,5 @@ internal sealed record ModelChange(
         ? KeyValueEncoding.Encode(Key.Span, 0, 0, 0, default, LeaseId.None)
         : KeyValueEncoding.Encode(Key.Span, Create, Revision.Main, Version, Value.Span, Lease);
 
-    public byte[] Encode(bool keysOnly) => keysOnly ? KeyValueEncoding.WithoutValue(Encode()) : Encode();
+    public byte[] Encode(bool keysOnly) => (keysOnly ? this with { Value = default } : this).Encode();
 }

@@ -22,7 +22,7 @@ public sealed class KeyListingResponseSpec(ITestOutputHelper output)
     private readonly AppliedStore _store = new();
 
     [Fact]
-    public void Listing_has_the_bytes_of_the_copied_result_also_after_later_writes()
+    public void Listing_has_the_bytes_of_the_stored_records_also_after_later_writes()
     {
         var seed = SpecEnvironment.NextSeed();
         output.WriteLine($"ACTOR_ETCD_SPECS_SEED={seed}");
@@ -38,7 +38,9 @@ public sealed class KeyListingResponseSpec(ITestOutputHelper output)
                 Limit = random.Next(2) * random.Next(100),
                 Revision = random.Next(2) * random.NextInt64(view.Revision + 1),
             };
-            var expected = Joined(new OpResponse(default, view.Range(request)).Pieces());
+            var stored = view.Txn(new([], [request], [])).Responses[0];
+            var expected = Joined(new OpResponse(default, stored).Pieces());
+            Assert.Equal(expected, Joined(new OpResponse(default, view.Range(request)).Pieces()));
 
             var response = new KeyListingResponse(default, view.ListKeys(request));
             Change(random);
