@@ -1,6 +1,7 @@
 """How well a member that is far behind uses a distant link. A learner joins one voter, so the link carries nothing else."""
 import base64
 import os
+import sys
 import time
 
 from local_cluster import encode
@@ -14,6 +15,7 @@ MEGABITS = (10, 100)
 KEYS = 12_000
 PUTS_PER_SECOND = 100
 STORE_SECONDS, WRITE_SHARE = 20, 0.25
+DEADLINE_SECONDS = 300
 
 
 def applied(cluster, member):
@@ -23,6 +25,18 @@ def applied(cluster, member):
 def require_level(cluster):
     if applied(cluster, 1) < applied(cluster, 0) - PUTS_PER_SECOND / 2:
         raise RuntimeError("the learner is still behind")
+
+
+def becomes_level(cluster):
+    """Only the other server may miss the deadline: etcd 3.7 can fall behind its log during each snapshot."""
+    try:
+        cluster.retry(lambda: require_level(cluster), seconds=DEADLINE_SECONDS)
+    except RuntimeError:
+        if cluster.server == cluster.tools:
+            raise
+        print(f"the learner is not level after {DEADLINE_SECONDS} s", file=sys.stderr)
+        return False
+    return True
 
 
 def catch_up(contender):
@@ -40,11 +54,11 @@ def catch_up(contender):
                     0, "kv/put", {"key": encode(f"new/{number}"), "value": value}, timeout=30)) as load:
                 began = time.monotonic()
                 cluster.start(1, size=2, state="existing")
-                cluster.retry(lambda: require_level(cluster), seconds=300)
+                is_level = becomes_level(cluster)
                 seconds, sent, written = time.monotonic() - began, link.sent_to[1], len(load.requests) * put_bytes
 
         title = f"{KEYS * value_bytes / 1e6:.0f} MB over {megabits} Mbit/s"
-        yield title, "Until it is level, s", seconds
+        yield title, "Until it is level, s", seconds if is_level else None
         yield title, "Use of the link, %", 100 * sent / seconds / link.bytes_per_second
         yield title, "Bytes sent for each byte of the store and the new writes", sent / (KEYS * value_bytes + written)
         yield title, "p99 of puts, ms", load.p99_ms()
