@@ -17,10 +17,13 @@ internal sealed class RaftSafety(Action<bool, string> check)
     /// <summary>The context of a change that the Raft simulator, which has no member list, refuses to apply.</summary>
     public static Bytes Refused { get; } = "refused";
 
+    /// <summary>The context of a promotion. As in the member list, it applies only to a learner.</summary>
+    public static Bytes Promotion { get; } = "promotion";
+
     public int Elections => _leaders.Count;
 
     public static RaftConfiguration Apply(RaftConfiguration group, LogEntry change) =>
-        change.Data.Span.IndexOf(Refused.Span) >= 0 ? group : ConfigurationTransition.Apply(group, change);
+        IsRefused(group, change) ? group : ConfigurationTransition.Apply(group, change);
 
     public static uint ContentOf(LogEntry entry) => Crc32C.Append((uint)entry.Kind, entry.Data.Span);
 
@@ -160,5 +163,13 @@ internal sealed class RaftSafety(Action<bool, string> check)
         {
             _promised[member] = (term, Math.Max(last.Index, index), last.Vote.IsNone ? vote : last.Vote);
         }
+    }
+
+    private static bool IsRefused(RaftConfiguration group, LogEntry change)
+    {
+        var isPromotion = change.Data.Span.IndexOf(Promotion.Span) >= 0;
+        return isPromotion
+            ? !group.IsLearner(ConfigurationChangeCodec.Decode(change.Data).Member)
+            : change.Data.Span.IndexOf(Refused.Span) >= 0;
     }
 }

@@ -26,6 +26,10 @@ public sealed class MembershipSimulationSpec(ITestOutputHelper output)
     public void Follower_that_commits_early_before_it_has_applied_a_removal_keeps_every_invariant()
         => Run(RaftSimSettings.RandomWithChanges(823749734));
 
+    [Fact]
+    public void Cluster_that_is_asked_to_promote_a_removed_learner_recovers()
+        => Run(RaftSimSettings.RandomWithChanges(684));
+
     [Theory]
     [Trait("Category", "Extended")]
     [InlineData(RaftSimBug.OverlappingChanges)]

@@ -1,4 +1,5 @@
 using ActorEtcd.Log;
+using ActorEtcd.Specs.Support.Simulation;
 
 namespace ActorEtcd.Specs.Actors.Simulation.Raft;
 
@@ -94,7 +95,8 @@ internal sealed class RaftSimChanges(RaftSimWorld world)
 
         if (kind == 2 && !group.Learners.IsEmpty)
         {
-            return new(ConfigurationChangeKind.AddVoter, group.Learners[world.Random.Next(group.Learners.Length)], Bytes.Empty);
+            var learner = group.Learners[world.Random.Next(group.Learners.Length)];
+            return new(ConfigurationChangeKind.AddVoter, learner, RaftSafety.Promotion);
         }
 
         if (world.Members.FirstOrDefault(static member => !member.WasAsked) is not { } fresh || group.Members.Length >= 7)
