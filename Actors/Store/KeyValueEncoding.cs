@@ -54,6 +54,8 @@ internal static class KeyValueEncoding
     public static ReadOnlyMemory<byte> WithoutValue(ReadOnlyMemory<byte> record)
     {
         var kv = KeyValue.Parse(record.Span);
+
+        // Spans compare by position, so a record whose last bytes merely equal its value does not count.
         var endsWithValue = kv.Value.IsEmpty || kv.Value == record.Span[^kv.Value.Length..];
         return endsWithValue
             ? record[..^SizeOfBytes(kv.Value.Length)]

@@ -28,11 +28,12 @@ def require_level(cluster):
 
 
 def becomes_level(cluster):
-    """Only the other server may miss the deadline: etcd 3.7 can fall behind its log during each snapshot."""
+    """Only the other server may miss the deadline: etcd 3.7.1 does so at both speeds."""
     try:
         cluster.retry(lambda: require_level(cluster), seconds=DEADLINE_SECONDS)
     except RuntimeError:
-        if cluster.server == cluster.tools:
+        is_ours = cluster.server == cluster.tools
+        if is_ours:
             raise
         print(f"the learner is not level after {DEADLINE_SECONDS} s", file=sys.stderr)
         return False
