@@ -33,6 +33,10 @@ internal sealed class SimBackup(SimWorld world)
                 $"member {member.Number + 1} cannot continue the backup after entry {_end.Index}");
             _end = feed.Read(_end, long.MaxValue, int.MaxValue, _archive) ?? _end;
         }
+
+        // As the uploader does, which does not run here.
+        feed?.Release(_end.Index);
+        feed?.Trim(before: DateTimeOffset.MaxValue, keepBytes: long.MaxValue);
     }
 
     public void CheckReplay()
