@@ -16,6 +16,11 @@ public interface ISegmentStorage
     /// <summary>No segment has a higher id yet.</summary>
     internal long NewestId => long.MaxValue;
 
+    /// <summary>Gives no new segment an id that the manifest names, even if that segment's file was missing.</summary>
+    internal void SkipIdsOf(StoreManifest manifest)
+    {
+    }
+
     /// <summary>A new, empty segment to append to.</summary>
     Segment Create(int capacity);
 

@@ -20,6 +20,7 @@ internal sealed partial class MvccStore
         long appliedTerm,
         Action<SegmentCorruptedException>? purged = null)
     {
+        storage.SkipIdsOf(manifest);
         var store = new MvccStore(storage, leases, settings, manifest);
         var loading = new Loading { MayPurge = purged is not null && manifest.IndexDigest != 0 };
         try

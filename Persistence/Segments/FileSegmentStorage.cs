@@ -253,6 +253,16 @@ internal sealed partial class FileSegmentStorage : ISegmentStorage
 
     public long NewestId => Interlocked.Read(ref _lastId);
 
+    public void SkipIdsOf(StoreManifest manifest)
+    {
+        // Only the checkpoint of a start can name a newer id, and no other thread creates segments then.
+        var named = manifest.AllSegments.Select(static info => info.Id).DefaultIfEmpty(0).Max();
+        if (named > NewestId)
+        {
+            Interlocked.Exchange(ref _lastId, named);
+        }
+    }
+
     public SegmentInfo? VerifyNext(long after)
     {
         if (!HasUnverified)

@@ -55,6 +55,24 @@ public sealed class FileSegmentStorageSpec : IDisposable
     }
 
     [Fact]
+    public void Newest_segment_that_was_missing_at_the_start_and_is_repaired_survives_later_writes()
+    {
+        var manifest = FlushedManifest();
+        var newest = manifest.Segments[^1];
+        var path = Path.Combine(_directory, FileSegmentStorage.NameOf(newest.Id));
+        var content = File.ReadAllBytes(path);
+        File.Delete(path);
+        var storage = new FileSegmentStorage(_directory);
+        storage.Mend(newest, content);
+        var store = MvccStore.Recover(storage, new AllLeases(), Small, manifest, 1, 1);
+
+        Fill(store, rounds: 20);
+
+        var view = store.Publish(2, 1).View;
+        AssertSame(view, Recover(storage.Flush(store.Capture())).View);
+    }
+
+    [Fact]
     public void Recovered_store_equals_the_one_that_was_flushed()
     {
         var storage = new FileSegmentStorage(_directory);

@@ -36,6 +36,11 @@ internal static class SimLeftovers
         var newest =
             SimSnapshotReader.Files(member.Disk.Files).Select(static file => SimSnapshotReader.Read(file.Value));
         var named = newest.FirstOrDefault()?.Manifest.Store.AllSegments.ToArray() ?? [];
+        if (named.CountBy(static info => info.Id).FirstOrDefault(static id => id.Value > 1) is { Value: > 1 } shared)
+        {
+            return $"has {shared.Value} segments in the file {FileSegmentStorage.NameOf(shared.Key)}";
+        }
+
         string[] strays =
         [
             .. member.Disk.Files.List(SimDisk.SegmentsPath)

@@ -11,6 +11,8 @@ internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetric
 
     long ISegmentStorage.NewestId => inner.NewestId;
 
+    void ISegmentStorage.SkipIdsOf(StoreManifest manifest) => inner.SkipIdsOf(manifest);
+
     public StoreManifest Flush(StoreManifest manifest)
     {
         var start = Stopwatch.GetTimestamp();
