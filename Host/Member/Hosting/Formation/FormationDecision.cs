@@ -23,6 +23,9 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
 
     private Dictionary<string, Observed> _observed = [];
 
+    /// <summary>The revision at which this instance's predecessor last wrote that it was in a cluster.</summary>
+    private long _predecessorRevision;
+
     public bool HasClaimed { get; private set; }
 
     /// <summary>Only these are safe to join: a dead instance's address may be another deployment's now.</summary>
@@ -79,14 +82,23 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
 
     private bool IsGone(Observed instance) => instance.SilentSteps >= patience;
 
+    // An entry lags its instance by a step, so one that waited for the predecessor may have joined it since.
+    private bool MayBeInCluster(Observed instance) => instance.Entry.Stage != InstanceStage.Waiting
+        || (instance.Entry.ModRevision < _predecessorRevision && instance.SilentSteps < StepsAfterRestart);
+
     // The last voter of a clean stop has no quorum to delete its entry, and may return at another address.
     private bool HasSuccessor(InstanceEntry entry) => !entry.Voter.IsNone
         && Related.Any(other => other.Voter == entry.Voter && other.ModRevision > entry.ModRevision);
 
     private FormationStep? TryToForm(InstanceEntry self, List<Observed> strangers)
     {
-        var holders = strangers.FindAll(
-            one => one.Entry.Stage != InstanceStage.Waiting && !IsGone(one) && !HasSuccessor(one.Entry));
+        var predecessor = Related.FirstOrDefault(entry => entry.Key == self.Key && entry.Name != self.Name);
+        if (predecessor is { Stage: not InstanceStage.Waiting })
+        {
+            _predecessorRevision = predecessor.ModRevision;
+        }
+
+        var holders = strangers.FindAll(one => MayBeInCluster(one) && !IsGone(one) && !HasSuccessor(one.Entry));
         if (holders.Count == 0)
         {
             return HasClaimed ? null : new FormationStep.Claim(self with { Stage = InstanceStage.Forming });

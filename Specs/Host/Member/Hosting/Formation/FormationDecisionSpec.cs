@@ -73,6 +73,23 @@ public sealed class FormationDecisionSpec
         Assert.IsType<FormationStep.Claim>(step);
     }
 
+    [Theory]
+    [InlineData(1, 5)]
+    [InlineData(3, 0)]
+    public void Instance_that_waited_for_the_predecessor_gets_time_to_say_that_it_has_joined(int revision, int claimsAt)
+    {
+        var decision = new FormationDecision(true, patience: 20);
+        var other = Waiting("other") with { ModRevision = revision };
+        var predecessor = Voter("former", 1) with { Key = "own", ModRevision = 2 };
+
+        var claimedAt = Enumerable.Range(0, 20).First(second => StepAt(second) is FormationStep.Claim);
+
+        Assert.Equal(claimsAt, claimedAt);
+
+        FormationStep? StepAt(int second) => decision.Next(
+            new(Waiting("own"), []), [other, second == 0 ? predecessor : Waiting("own")], TimeSpan.FromSeconds(second));
+    }
+
     private static InstanceEntry Waiting(string name) => new(name, name, ["seed"], InstanceStage.Waiting);
 
     private static InstanceEntry Voter(string name, uint id) => new(name, name, ["seed"], InstanceStage.Up)
