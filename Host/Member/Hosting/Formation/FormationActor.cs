@@ -38,6 +38,7 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
         patience: (int)Math.Ceiling(settings.Patience / StepPause));
 
     private bool _hasServed;
+    private bool _mayJoin;
     private Address[] _contacts = [];
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -128,12 +129,14 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
         {
             Stage = state.Members.FirstOrDefault(IsSelf)?.Status switch
             {
-                null or MemberStatus.Joining or MemberStatus.WeaklyUp => InstanceStage.Waiting,
+                null => InstanceStage.Waiting,
+                MemberStatus.Joining or MemberStatus.WeaklyUp => InstanceStage.Joining,
                 MemberStatus.Up => InstanceStage.Up,
                 _ => InstanceStage.Stopping,
             },
             Oldest = [.. up.Order(AkkaMember.AgeOrdering).Take(OldestCount).Select(NameOf)],
             Size = up.Except(state.Unreachable).Count(),
+            Seen = _records.Revision,
         };
         var view = new InstanceView(entry, [.. state.Members.Select(NameOf)]);
         ImmutableHashSet<MemberId> voters = [.. node?.Members.Voters.Select(static voter => voter.Id) ?? []];
@@ -176,7 +179,7 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
                 when _warnings.IsDue(holder.Name, nameof(InstanceStage.Waiting)):
                 _log.Info("this instance forms no Akka cluster, but waits to join that of {0}", holder.Name);
                 break;
-            case FormationStep.Write { Rival: null, Silent: { } silent, Entry.Waited: > 1 and var waited }
+            case FormationStep.Write { Rival: null, Silent: { } silent, Entry.Waited: > 3 and var waited }
                 when _warnings.IsDue(nameof(FormationStep.Write.Silent), string.Empty):
                 _log.Info(
                     "this instance forms an Akka cluster in {0:0} s, unless {1} responds; if that is gone, delete {2}",
@@ -186,6 +189,8 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
                 break;
         }
 
+        // A first seed node asks only the instances that have an entry.
+        _mayJoin |= succeeded || IsRefusal(failure);
         Join();
 
         // All instances respond to each write of one that cannot join, which may go on for days.
@@ -197,7 +202,7 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
     // Akka forms a cluster if this instance is first in the list and none of the others responds as a member.
     private void Join()
     {
-        if (settings.SeedNodes.Length == 0 || HasJoined)
+        if (settings.SeedNodes.Length == 0 || !_mayJoin || HasJoined)
         {
             return;
         }

@@ -7,6 +7,7 @@ namespace ActorEtcd.Host.Member.Hosting.Formation;
 /// An instance responds to each write of a stranger by writing its own entry again. An entry alone proves nothing,
 /// since it survives a crash and a restore. So only responses make an instance stop, and only silence during many
 /// writes of its own, which show that the store works, lets it form a cluster beside the entries of another.
+/// An entry also lags its instance, so one that says "waiting" counts only if it is newer than any cluster can be.
 /// </remarks>
 /// <param name="isFirstSeed">Akka lets no other instance form a cluster.</param>
 /// <param name="patience">The number of steps after which a silent instance counts as gone.</param>
@@ -23,14 +24,17 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
 
     private Dictionary<string, Observed> _observed = [];
 
-    /// <summary>The revision at which this instance's predecessor last wrote that it was in a cluster.</summary>
-    private long _predecessorRevision;
+    /// <summary>The other instances at the last step; null if that is unknown.</summary>
+    private HashSet<string>? _names;
+
+    /// <summary>Up to this revision, an instance that has since lost its entry may have let others join.</summary>
+    private long _joinableUntil;
 
     public bool HasClaimed { get; private set; }
 
     /// <summary>Only these are safe to join: a dead instance's address may be another deployment's now.</summary>
     public IEnumerable<InstanceEntry> Responding
-        => _observed.Values.Where(static one => one.Responses > 0).Select(static one => one.Entry);
+        => _observed.Values.Where(one => one.Responses > 0 && IsContact(one.Entry)).Select(static one => one.Entry);
 
     /// <summary>The instances that belong in the same cluster as this one, at the last step.</summary>
     private IEnumerable<InstanceEntry> Related => _observed.Values.Select(static one => one.Entry);
@@ -40,7 +44,7 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
     {
         List<InstanceEntry> related = [.. entries.Where(entry => entry.Seeds.Overlaps(self.Entry.Seeds))];
         var waiters = related.FindAll(one => one.Waited > 0 && one.Name != self.Entry.Name);
-        _observed = related.ToDictionary(static entry => entry.Key, entry => Observe(entry, waiters, now));
+        _observed = related.ToDictionary(static entry => entry.Key, entry => Observe(entry, self, waiters, now));
         var own = Related.FirstOrDefault(entry => entry.Name == self.Entry.Name);
         List<Observed> strangers = [.. _observed.Values
             .Where(one => one.Entry.Key != self.Entry.Key && !self.Members.Contains(one.Entry.Name))];
@@ -63,7 +67,11 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
                 : new FormationStep.Yield(current with { Stage = InstanceStage.Stopping }, winner);
         }
 
-        if (current.Stage != InstanceStage.Waiting && strangers.Exists(one => one.Entry.ModRevision > own.ModRevision))
+        // Two waiting instances would respond to each other for good. But silence would cost them their entries.
+        var isWaiting = current.Stage == InstanceStage.Waiting;
+        var askers = isWaiting ? waiters : strangers.Select(static one => one.Entry);
+        var isFallingSilent = isWaiting && _observed[own.Key].Responses == 0;
+        if (isFallingSilent || askers.Any(one => one.ModRevision > own.ModRevision))
         {
             return new FormationStep.Write(current);
         }
@@ -78,13 +86,21 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
     public void OnClaimed() => HasClaimed = true;
 
     /// <summary>The store has not responded, so the others may have had no chance to.</summary>
-    public void OnOutage() => _observed = [];
+    public void OnOutage() => (_observed, _names) = ([], null);
 
     private bool IsGone(Observed instance) => instance.SilentSteps >= patience;
 
-    // An entry lags its instance by a step, so one that waited for the predecessor may have joined it since.
-    private bool MayBeInCluster(Observed instance) => instance.Entry.Stage != InstanceStage.Waiting
-        || (instance.Entry.ModRevision < _predecessorRevision && instance.SilentSteps < StepsAfterRestart);
+    // After a claim, there is no other cluster for a waiting instance to join.
+    private bool MayBeInCluster(InstanceEntry entry)
+        => entry.Stage != InstanceStage.Waiting || (!HasClaimed && entry.Seen <= _joinableUntil);
+
+    // One that stays "joining" beside a running cluster is unknown to that, and so would be any that it lets join.
+    private bool IsContact(InstanceEntry entry) => entry.Stage switch
+    {
+        InstanceStage.Waiting => false,
+        InstanceStage.Joining => _observed.Values.All(one => one.Entry.Stage != InstanceStage.Up || IsGone(one)),
+        _ => true,
+    };
 
     // The last voter of a clean stop has no quorum to delete its entry, and may return at another address.
     private bool HasSuccessor(InstanceEntry entry) => !entry.Voter.IsNone
@@ -92,38 +108,40 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
 
     private FormationStep? TryToForm(InstanceEntry self, List<Observed> strangers)
     {
-        var predecessor = Related.FirstOrDefault(entry => entry.Key == self.Key && entry.Name != self.Name);
-        if (predecessor is { Stage: not InstanceStage.Waiting })
-        {
-            _predecessorRevision = predecessor.ModRevision;
-        }
+        var present = strangers.FindAll(one => !HasSuccessor(one.Entry));
+        HashSet<string> names = [.. present.Select(static one => one.Entry.Name)];
+        var hasNoneLeft = _names is not null && _names.IsSubsetOf(names);
+        (_names, _joinableUntil) = (names, hasNoneLeft ? _joinableUntil : self.Seen);
 
-        var holders = strangers.FindAll(one => MayBeInCluster(one) && !IsGone(one) && !HasSuccessor(one.Entry));
+        var holders = present.FindAll(one => MayBeInCluster(one.Entry) && !IsGone(one));
         if (holders.Count == 0)
         {
             return HasClaimed ? null : new FormationStep.Claim(self with { Stage = InstanceStage.Forming });
         }
 
         HasClaimed = false;
-        var responding = holders.Find(static one => one is { SilentSteps: 0, Responses: > 0 });
+        var responding = holders.Find(static one
+            => one is { SilentSteps: 0, Responses: > 0, Entry.Stage: not InstanceStage.Waiting });
         var latest = holders.MinBy(static one => one.SilentSteps)!;
-        return new FormationStep.Write(self with { Waited = latest.SilentSteps }, responding?.Entry, latest.Entry);
+        return new FormationStep.Write(self with { Waited = latest.SilentSteps + 1 }, responding?.Entry, latest.Entry);
     }
 
-    private Observed Observe(InstanceEntry entry, List<InstanceEntry> waiters, TimeSpan now)
+    private Observed Observe(InstanceEntry entry, InstanceView self, List<InstanceEntry> waiters, TimeSpan now)
     {
         if (_observed.GetValueOrDefault(entry.Key) is not { } before || before.Entry.Name != entry.Name)
         {
             // Otherwise a start-up probe that is shorter than the patience would restart the first seed node for good.
-            var waited = waiters.Where(one => one.ModRevision > entry.ModRevision)
+            var waited = waiters.Where(one => one.ModRevision >= entry.ModRevision)
                 .Select(one => Math.Min(one.Waited, patience - StepsAfterRestart)).Append(0).Max();
-            return new Observed(entry, HeardAt: now, Responses: 0, SilentSteps: waited);
+            return new Observed(entry, HeardAt: now, Responses: 0, AsRival: 0, SilentSteps: waited);
         }
 
         var responses = now - before.HeardAt <= ResponseGapMax ? before.Responses : 0;
+        var isRival = self.Entry.Stage == InstanceStage.Up && !self.Members.Contains(entry.Name);
+        var asRival = isRival ? Math.Min(before.AsRival, responses) : 0;
         return entry.ModRevision <= before.Entry.ModRevision
-            ? before with { Entry = entry, Responses = responses, SilentSteps = before.SilentSteps + 1 }
-            : new Observed(entry, HeardAt: now, responses + 1, SilentSteps: 0);
+            ? new Observed(entry, before.HeardAt, responses, asRival, before.SilentSteps + 1)
+            : new Observed(entry, HeardAt: now, responses + 1, isRival ? asRival + 1 : 0, SilentSteps: 0);
     }
 
     private InstanceEntry? WinnerAmong(List<Observed> strangers, InstanceView self, InstanceEntry own)
@@ -133,7 +151,7 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
             .Select(static one => one.Entry)];
         var ours = RankOf([.. running.Where(one => self.Members.Contains(one.Name)).Union([own])]);
         return strangers
-            .Where(static one => one is { SilentSteps: 0, Responses: >= ResponsesToYield })
+            .Where(static one => one is { SilentSteps: 0, AsRival: >= ResponsesToYield })
             .Select(static one => one.Entry)
             .Where(rival => rival.Stage == InstanceStage.Up && !rival.Oldest.Overlaps(self.Members))
             .FirstOrDefault(rival =>
@@ -153,5 +171,6 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
         return !self.Voters.IsEmpty && remaining.Count <= self.Voters.Count / 2;
     }
 
-    private sealed record Observed(InstanceEntry Entry, TimeSpan HeardAt, int Responses, int SilentSteps);
+    /// <param name="AsRival">Its responses while this instance was up, and it was no fellow member.</param>
+    private sealed record Observed(InstanceEntry Entry, TimeSpan HeardAt, int Responses, int AsRival, int SilentSteps);
 }

@@ -22,8 +22,14 @@ internal sealed record InstanceEntry(string Key, string Name, ImmutableHashSet<s
     /// <summary>Its node in the store; none for a client or a learner.</summary>
     public MemberId Voter { get; init; }
 
-    /// <summary>For how many steps it has waited for silent instances. Its successor continues from there.</summary>
+    /// <summary>
+    /// For a first seed node that cannot form a cluster yet, the steps since the others were last heard, including this
+    /// one. Its successor continues from there.
+    /// </summary>
     public int Waited { get; init; }
+
+    /// <summary>The revision up to which it had read the entries. Its stage is at least as recent.</summary>
+    public long Seen { get; init; }
 
     public long CreateRevision { get; init; }
 
@@ -41,6 +47,7 @@ internal sealed record InstanceEntry(string Key, string Name, ImmutableHashSet<s
             Oldest = [.. fields["oldest"]],
             Size = Number("size"),
             Waited = Number("waited"),
+            Seen = long.TryParse(One("seen"), CultureInfo.InvariantCulture, out var seen) ? seen : 0,
             Voter = InstanceReport.MemberOf(One("voter")),
         };
 
@@ -56,6 +63,7 @@ internal sealed record InstanceEntry(string Key, string Name, ImmutableHashSet<s
         $"address {Address}",
         string.Create(CultureInfo.InvariantCulture, $"size {Size}"),
         string.Create(CultureInfo.InvariantCulture, $"waited {Waited}"),
+        string.Create(CultureInfo.InvariantCulture, $"seen {Seen}"),
         $"voter {Voter}",
         .. Seeds.Select(static seed => $"seed {seed}"),
         .. Oldest.Select(static member => $"oldest {member}"),

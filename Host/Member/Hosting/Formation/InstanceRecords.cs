@@ -7,13 +7,14 @@ namespace ActorEtcd.Host.Member.Hosting.Formation;
 internal sealed class InstanceRecords(Etcd etcd, string prefix)
 {
     private readonly Dictionary<string, InstanceEntry> _entries = [];
-    private long _revision;
+
+    public long Revision { get; private set; }
 
     public IEnumerable<InstanceEntry> Entries => _entries.Values;
 
     public void Apply(EtcdUpdate update)
     {
-        _revision = update.Revision;
+        Revision = update.Revision;
         if (update.IsListing)
         {
             _entries.Clear();
@@ -54,6 +55,6 @@ internal sealed class InstanceRecords(Etcd etcd, string prefix)
     {
         var all = EtcdRange.Prefix(prefix);
         return etcd.Transaction()
-            .If(new Compare(CompareResult.Less, CompareTarget.Mod, all.Start, _revision + 1, RangeEnd: all.End));
+            .If(new Compare(CompareResult.Less, CompareTarget.Mod, all.Start, Revision + 1, RangeEnd: all.End));
     }
 }

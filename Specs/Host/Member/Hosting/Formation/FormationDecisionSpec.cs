@@ -44,20 +44,24 @@ public sealed class FormationDecisionSpec
         Assert.Equal("other", Assert.Single(decision.Responding).Name);
     }
 
-    [Fact]
-    public void First_seed_node_that_is_restarted_within_its_patience_forms_a_cluster_in_the_end()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void First_seed_node_that_is_restarted_within_its_patience_forms_a_cluster_in_the_end(bool keepsAddress)
     {
         List<InstanceEntry> entries = [Voter("gone", 1)];
         var (revision, claimedAt) = (0, default(int?));
         for (var start = 1; start <= 5 && claimedAt is null; start++)
         {
             var decision = new FormationDecision(true, patience: 20);
+            var key = keepsAddress ? "own" : $"own{start}";
             for (var second = 0; second < 8 && claimedAt is null; second++)
             {
-                var step = decision.Next(new(Waiting($"own{start}"), []), entries, TimeSpan.FromSeconds(second));
+                var own = Waiting($"own{start}", seen: revision) with { Key = key };
+                var step = decision.Next(new(own, []), entries, TimeSpan.FromSeconds(second));
                 claimedAt = step is FormationStep.Claim ? start : null;
-                var written = InstanceEntry.Parse("own", (step as FormationStep.Write)?.Entry.ToText() ?? "");
-                entries = [entries[0], written with { ModRevision = ++revision }];
+                var written = InstanceEntry.Parse(key, (step as FormationStep.Write)?.Entry.ToText() ?? "");
+                entries = [.. entries.Where(one => one.Key != key), written with { ModRevision = ++revision }];
             }
         }
 
@@ -67,30 +71,86 @@ public sealed class FormationDecisionSpec
     [Fact]
     public void Entry_of_a_voter_that_has_returned_at_another_address_is_not_waited_for()
     {
-        var returned = Waiting("returned") with { Voter = new MemberId(1), ModRevision = 5 };
+        var returned = Waiting("returned", seen: 4) with { Voter = new MemberId(1), ModRevision = 5 };
         var step = new FormationDecision(true, patience: 20)
             .Next(new(Waiting("own"), []), [Voter("stopped", 1), returned], TimeSpan.Zero);
         Assert.IsType<FormationStep.Claim>(step);
     }
 
-    [Theory]
-    [InlineData(1, 5)]
-    [InlineData(3, 0)]
-    public void Instance_that_waited_for_the_predecessor_gets_time_to_say_that_it_has_joined(int revision, int claimsAt)
+    [Fact]
+    public void Waiting_instance_counts_only_once_it_has_written_after_the_first_seed_nodes_start()
     {
         var decision = new FormationDecision(true, patience: 20);
-        var other = Waiting("other") with { ModRevision = revision };
-        var predecessor = Voter("former", 1) with { Key = "own", ModRevision = 2 };
 
-        var claimedAt = Enumerable.Range(0, 20).First(second => StepAt(second) is FormationStep.Claim);
-
-        Assert.Equal(claimsAt, claimedAt);
-
-        FormationStep? StepAt(int second) => decision.Next(
-            new(Waiting("own"), []), [other, second == 0 ? predecessor : Waiting("own")], TimeSpan.FromSeconds(second));
+        Assert.IsType<FormationStep.Write>(StepOf(decision, revision: 10, Waiting("other", seen: 10)));
+        Assert.IsType<FormationStep.Claim>(StepOf(decision, revision: 12, Waiting("other", seen: 11)));
     }
 
-    private static InstanceEntry Waiting(string name) => new(name, name, ["seed"], InstanceStage.Waiting);
+    [Fact]
+    public void Waiting_instance_is_asked_again_when_one_that_it_may_have_joined_is_replaced()
+    {
+        var (decision, other) = (new FormationDecision(true, patience: 20), Waiting("other", seen: 11));
+        var successor = Waiting("successor", seen: 12) with { Key = "up" };
+        StepOf(decision, revision: 10, Voter("up", 1));
+        StepOf(decision, revision: 12, Voter("up", 1), other);
+
+        Assert.IsType<FormationStep.Write>(StepOf(decision, revision: 13, successor, other));
+
+        Assert.IsType<FormationStep.Claim>(
+            StepOf(decision, revision: 16, successor with { Seen = 14 }, other with { Seen = 14 }));
+    }
+
+    [Fact]
+    public void Instances_that_keep_crashing_at_new_addresses_delay_the_first_seed_node_by_one_patience()
+    {
+        var decision = new FormationDecision(true, patience: 20);
+
+        var claimedAt = Enumerable.Range(0, 100).First(second => StepAt(second) is FormationStep.Claim);
+
+        Assert.Equal(20, claimedAt);
+
+        FormationStep? StepAt(int second) => StepOf(
+            decision, second, [.. Enumerable.Range(0, second + 1).Select(static at => Waiting($"crashed{at}", at))]);
+    }
+
+    [Theory]
+    [InlineData(false, "joining")]
+    [InlineData(true, "up")]
+    public void Instance_that_is_not_up_yet_is_offered_only_if_none_is_up(bool isAnyUp, string offered)
+    {
+        var decision = new FormationDecision(false, patience: 20);
+        var joining = Waiting("joining") with { Stage = InstanceStage.Joining };
+        InstanceEntry[] entries = [joining, isAnyUp ? Voter("up", 1) : Waiting("waiting")];
+
+        StepOf(decision, revision: 1, entries);
+        StepOf(decision, revision: 2, [.. entries.Select(static entry => entry with { ModRevision = 2 })]);
+
+        Assert.Equal(offered, Assert.Single(decision.Responding).Name);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Responses_of_a_member_that_has_since_left_make_no_instance_yield(bool wasUp)
+    {
+        var (decision, own, left) = (new FormationDecision(false, patience: 20), Voter("own", 2), Voter("left", 1));
+        InstanceView before = wasUp ? new(own, ["own", "left"]) : new(Waiting("own"), []);
+        for (var second = 1; second <= 4; second++)
+        {
+            decision.Next(before, [left with { ModRevision = second }], TimeSpan.FromSeconds(second));
+        }
+
+        var step = decision.Next(
+            new(own, ["own"]), [own with { ModRevision = 6 }, left with { ModRevision = 5 }], TimeSpan.FromSeconds(5));
+
+        Assert.Null(step);
+    }
+
+    private static FormationStep? StepOf(FormationDecision decision, int revision, params InstanceEntry[] entries)
+        => decision.Next(new(Waiting("own", revision), []), entries, TimeSpan.FromSeconds(revision));
+
+    private static InstanceEntry Waiting(string name, int seen = 0)
+        => new(name, name, ["seed"], InstanceStage.Waiting) { Seen = seen };
 
     private static InstanceEntry Voter(string name, uint id) => new(name, name, ["seed"], InstanceStage.Up)
     {

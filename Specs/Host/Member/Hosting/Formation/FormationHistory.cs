@@ -15,6 +15,9 @@ internal sealed class FormationHistory
     /// <summary>How long a node takes to notice that a peer has stopped.</summary>
     private const int PeerTimeout = 3;
 
+    /// <summary>How long an instance that has joined waits after a request has failed.</summary>
+    private const int RetryPause = 5;
+
     private readonly Random _random;
     private readonly List<Slot> _slots;
     private readonly ImmutableHashSet<MemberId> _voters;
@@ -75,14 +78,21 @@ internal sealed class FormationHistory
         Settle();
     }
 
-    /// <summary>A cluster that is in the store and can use it must not get a rival even for a moment.</summary>
+    /// <summary>A cluster that can use the store must not get a rival even for a moment, however new it is.</summary>
     public void RunWithRestartsAndBrokenLinks()
     {
         for (var round = 0; round < 300; round++)
         {
-            if (Running.All(IsRecorded) && _random.Next(5) == 0)
+            // An instance whose entry was deleted for its silence is unprotected until its next step.
+            var areAllListed = Running.All(IsListed);
+            if (areAllListed && _random.Next(5) == 0)
             {
                 InjectFault(_random.Next(6));
+            }
+
+            if (areAllListed && Running.FirstOrDefault(HasJoinedUnrecorded) is { } newest && _random.Next(4) == 0)
+            {
+                RestartAllBut(newest);
             }
 
             RunRound();
@@ -97,8 +107,24 @@ internal sealed class FormationHistory
     private static int ClustersOf(IEnumerable<Slot> slots)
         => slots.Select(static slot => slot.Process!.Cluster).OfType<AkkaCluster>().Distinct().Count();
 
-    private bool IsRecorded(Slot slot) => slot.Process!.Cluster is null
-        || _store.Values.Any(entry => entry.Name == slot.Process.Entry.Name && entry.Stage == InstanceStage.Up);
+    private bool IsListed(Slot slot) => slot.Process!.Cluster is null || _store.ContainsKey(slot.Process.Entry.Key);
+
+    private bool HasJoinedUnrecorded(Slot slot) => slot.Process is { Cluster: not null, HasSurvived: false }
+        && _store.GetValueOrDefault(slot.Process.Entry.Key) is { Stage: InstanceStage.Waiting };
+
+    /// <summary>The survivor is left as the only trace of its cluster, and its next step comes late.</summary>
+    private void RestartAllBut(Slot survivor)
+    {
+        _faultAt = _now;
+        survivor.Process!.NextStepAt = Math.Max(survivor.Process.NextStepAt, _now + RetryPause - 1);
+        foreach (var slot in _slots.Where(slot => slot != survivor && slot.Deployment == survivor.Deployment))
+        {
+            Stop(slot);
+            Start(slot);
+        }
+
+        survivor.Process.HasSurvived = true;
+    }
 
     private bool IsConnected(Slot slot)
         => slot.Process is not null && _now >= slot.PausedUntil && _now >= slot.CutUntil;
@@ -196,6 +222,7 @@ internal sealed class FormationHistory
         if (process.Request is not null && !hasStore)
         {
             process.Decision.OnOutage();
+            (process.Request, process.NextStepAt) = (null, process.Cluster is null ? _now : _now + RetryPause);
         }
         else if (process.Request is { } request && Commit(process, request) && request is FormationStep.Yield)
         {
@@ -209,7 +236,7 @@ internal sealed class FormationHistory
         }
 
         // An instance begins once its store has served.
-        if (process.Copy is not null)
+        if (process.Copy is not null && _now >= process.NextStepAt)
         {
             process.DecidedAt = _now;
             process.Request = process.Decision.Next(ViewOf(slot, process), process.Copy, TimeSpan.FromSeconds(_now));
@@ -233,7 +260,9 @@ internal sealed class FormationHistory
 
         var entry = process.Entry with
         {
-            Stage = process.Cluster is null ? InstanceStage.Waiting : InstanceStage.Up,
+            Stage = process.Cluster is null ? InstanceStage.Waiting
+                : _now < process.UpAt ? InstanceStage.Joining : InstanceStage.Up,
+            Seen = process.CopyRevision,
             Oldest = [.. process.Members.Take(3)],
             Size = process.Members.Count,
         };
@@ -248,7 +277,7 @@ internal sealed class FormationHistory
 
     private void Join(Slot slot, Process process)
     {
-        if (process.Cluster is not null || _random.Next(2) == 0)
+        if (process.Cluster is not null || !process.MayJoin || _random.Next(2) == 0)
         {
             return;
         }
@@ -259,6 +288,7 @@ internal sealed class FormationHistory
         var mayForm = process.Decision.HasClaimed || slot.Joining == Joining.Bootstrap;
         process.Cluster = contact?.Process!.Cluster ?? (mayForm ? new AkkaCluster(slot.Deployment) : null);
         process.Cluster?.Members.Add(process.Entry.Name);
+        process.UpAt = _now + _random.Next(4);
     }
 
     private bool Commit(Process process, FormationStep request)
@@ -270,8 +300,10 @@ internal sealed class FormationHistory
                 return _store.GetValueOrDefault(gone.Key)?.ModRevision == gone.ModRevision && _store.Remove(gone.Key);
             case FormationStep.Claim claim when _now < _fullUntil || (isCurrent && Put(claim.Entry)):
                 process.Decision.OnClaimed();
+                process.MayJoin = true;
                 return true;
             case FormationStep.Write write:
+                process.MayJoin = true;
                 return Put(write.Entry);
             case FormationStep.Yield loss:
                 return isCurrent && _store.ContainsKey(loss.Winner.Key) && Put(loss.Entry);
@@ -347,5 +379,13 @@ internal sealed class FormationHistory
         public FormationStep? Request { get; set; }
 
         public int DecidedAt { get; set; }
+
+        public int NextStepAt { get; set; }
+
+        public bool MayJoin { get; set; }
+
+        public int UpAt { get; set; }
+
+        public bool HasSurvived { get; set; }
     }
 }

@@ -30,6 +30,27 @@ public sealed class FormationSpec
         Assert.Single(cluster.Instances.Select(OldestAt).Distinct());
     }
 
+    /// <summary>Too few members keep the client from being up, and it is no seed node that Akka would ask.</summary>
+    [Fact]
+    public async Task First_seed_node_that_restarts_joins_an_instance_that_is_not_up_yet()
+    {
+        const string Settings = $"{Patient}\nakka.cluster.min-nr-of-members = 3";
+        await using var cluster = await StartAsync(members: 1, clients: 1, static _ => [0], Settings);
+        var (first, other) = (cluster.Members[0], cluster.Clients[0]);
+        await UntilBothKnowEachOtherAsync();
+
+        await first.KillAsync();
+        await first.StartAsync();
+
+        await UntilBothKnowEachOtherAsync();
+
+        Task UntilBothKnowEachOtherAsync() => Poll.UntilAsync(
+            "one cluster", EtcdCluster.OperationTimeout, () => Task.FromResult(Has(first, other) && Has(other, first)));
+
+        static bool Has(EtcdMember instance, EtcdMember member) => AkkaCluster.Get(instance.System).State.Members
+            .Any(one => one.UniqueAddress == AkkaCluster.Get(member.System).SelfUniqueAddress);
+    }
+
     [LongFact]
     public async Task Instances_that_were_paused_while_the_first_seed_node_formed_anew_exit_and_join_it()
     {
