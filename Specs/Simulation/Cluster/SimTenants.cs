@@ -68,14 +68,18 @@ internal sealed class SimTenants(SimWorld world)
         await Task.WhenAll(calls);
     }
 
-    // A timeout is no refusal: a follower may get a checkpoint in place of the entries that it waits for.
+    // A timeout is no refusal: a follower may get a checkpoint in place of the entries that it waits for. If it
+    // installs that in time, it reports at once that the outcome is unknown.
     private async Task ExpectAsync<T>(Task<SimOutcome<T>> call)
         where T : notnull
     {
+        long installedBefore = world.Faults[(int)SimFault.CheckpointInstalled];
         SimOutcome<T> outcome = await call;
+        bool wasSkipped = outcome.Error == EtcdError.TimeoutDueToConnectionLost
+            && world.Faults[(int)SimFault.CheckpointInstalled] > installedBefore;
         world.Count(outcome.IsSuccess ? SimFault.BurstServed : SimFault.BurstTimedOut);
         world.Check(
-            outcome.IsSuccess || outcome.Error == EtcdError.Timeout,
+            outcome.IsSuccess || outcome.Error == EtcdError.Timeout || wasSkipped,
             $"a healthy cluster refuses a request within its limits: {outcome.Error}");
     }
 
