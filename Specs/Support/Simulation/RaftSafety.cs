@@ -11,6 +11,7 @@ internal sealed class RaftSafety(Action<bool, string> check)
 {
     private readonly Dictionary<long, MemberId> _leaders = [];
     private readonly Dictionary<(MemberId Voter, long Term), MemberId> _votes = [];
+    private readonly HashSet<(MemberId Voter, long Term)> _lostVotes = [];
     private readonly Dictionary<(long Index, long Term), (long PrevTerm, uint Content)> _entries = [];
     private readonly Dictionary<MemberId, (long Term, long Index, MemberId Vote)> _promised = [];
 
@@ -130,6 +131,9 @@ internal sealed class RaftSafety(Action<bool, string> check)
         {
             _votes.Remove(vote.Key);
         }
+
+        _lostVotes.UnionWith(_votes.Keys.Where(vote => vote.Voter == member));
+        ForgetUnknownCandidacies();
     }
 
     /// <summary>A forced member may use the terms and indexes again that only the others had reached.</summary>
@@ -142,6 +146,18 @@ internal sealed class RaftSafety(Action<bool, string> check)
     // Formats the message only on failure.
     private void Check(bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] ref InvariantMessage message) => check(condition, message.ToString());
 
+    // No peer can report a candidacy that has not won, once the candidate and all of its voters have lost their data.
+    private void ForgetUnknownCandidacies()
+    {
+        var unknown = _votes.GroupBy(static vote => (Candidate: vote.Value, vote.Key.Term), static vote => vote.Key)
+            .Where(votes => !_leaders.ContainsKey(votes.Key.Term) && votes.All(_lostVotes.Contains));
+        foreach (var vote in unknown.SelectMany(static votes => votes).ToArray())
+        {
+            _votes.Remove(vote);
+            _lostVotes.Remove(vote);
+        }
+    }
+
     private void Voted(MemberId voter, long term, MemberId candidate, LogState durable)
     {
         check(
@@ -149,6 +165,7 @@ internal sealed class RaftSafety(Action<bool, string> check)
             $"member {voter}: the vote for {candidate} in term {term} was sent before it was durable ({durable.Vote} in {durable.Term})");
         _votes.TryAdd((voter, term), candidate);
         check(_votes[(voter, term)] == candidate, $"member {voter}: voted for {_votes[(voter, term)]} and {candidate} in term {term}");
+        _lostVotes.Remove((voter, term));
         Promised(voter, term, 0, candidate);
     }
 
