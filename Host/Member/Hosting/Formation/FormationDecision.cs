@@ -19,6 +19,9 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
     /// <summary>However long its predecessors have waited, an instance gives the others this many steps.</summary>
     private const int StepsAfterRestart = 5;
 
+    /// <summary>Time for an instance that has joined to say so, even if its first attempt fails.</summary>
+    private const int StepsToConfirm = 10;
+
     /// <summary>Responses count only while they follow each other within this time.</summary>
     public static readonly TimeSpan ResponseGapMax = TimeSpan.FromSeconds(10);
 
@@ -29,6 +32,9 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
 
     /// <summary>Up to this revision, an instance that has since lost its entry may have let others join.</summary>
     private long _joinableUntil;
+
+    /// <summary>The steps since an instance that may run singletons was last heard, or since the start.</summary>
+    private int _quietSteps;
 
     public bool HasClaimed { get; private set; }
 
@@ -53,7 +59,7 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
             return forming;
         }
 
-        var isForming = HasClaimed && self.Entry.Stage == InstanceStage.Waiting;
+        var isForming = HasClaimed && IsPending(self.Entry);
         var current = isForming ? self.Entry with { Stage = InstanceStage.Forming } : self.Entry;
         if (own?.Stage != current.Stage)
         {
@@ -67,10 +73,9 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
                 : new FormationStep.Yield(current with { Stage = InstanceStage.Stopping }, winner);
         }
 
-        // Two waiting instances would respond to each other for good. But silence would cost them their entries.
-        var isWaiting = current.Stage == InstanceStage.Waiting;
-        var askers = isWaiting ? waiters : strangers.Select(static one => one.Entry);
-        var isFallingSilent = isWaiting && _observed[own.Key].Responses == 0;
+        // One that cannot get in would exchange responses for good. But silence would cost it its entry.
+        var askers = IsPending(current) ? waiters : strangers.Select(static one => one.Entry);
+        var isFallingSilent = IsPending(current) && _observed[own.Key].Responses == 0;
         if (isFallingSilent || askers.Any(one => one.ModRevision > own.ModRevision))
         {
             return new FormationStep.Write(current);
@@ -86,19 +91,27 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
     public void OnClaimed() => HasClaimed = true;
 
     /// <summary>The store has not responded, so the others may have had no chance to.</summary>
-    public void OnOutage() => (_observed, _names) = ([], null);
+    public void OnOutage() => (_observed, _names, _quietSteps) = ([], null, 0);
+
+    private static bool IsPending(InstanceEntry entry) => entry.Stage is InstanceStage.Waiting or InstanceStage.Joining;
 
     private bool IsGone(Observed instance) => instance.SilentSteps >= patience;
 
-    // After a claim, there is no other cluster for a waiting instance to join.
-    private bool MayBeInCluster(InstanceEntry entry)
-        => entry.Stage != InstanceStage.Waiting || (!HasClaimed && entry.Seen <= _joinableUntil);
+    // An instance that runs nothing may never get further, so it holds the first seed node back for a limited time.
+    private bool HoldsBack(InstanceEntry entry) => entry.Stage switch
+    {
+        InstanceStage.Waiting => !HasClaimed && _quietSteps < StepsToConfirm && entry.Seen <= _joinableUntil,
+        InstanceStage.Joining => !HasClaimed && _quietSteps < patience,
+        _ => true,
+    };
 
-    // One that stays "joining" beside a running cluster is unknown to that, and so would be any that it lets join.
+    // One that stays "joining" may be unknown to a running cluster, or wait for a dead member, and so would any that it
+    // lets join.
     private bool IsContact(InstanceEntry entry) => entry.Stage switch
     {
         InstanceStage.Waiting => false,
-        InstanceStage.Joining => _observed.Values.All(one => one.Entry.Stage != InstanceStage.Up || IsGone(one)),
+        InstanceStage.Joining => _observed.Values.All(static one
+            => one is { Entry.Stage: InstanceStage.Waiting } or { Entry.Stage: InstanceStage.Joining, Responses: > 0 }),
         _ => true,
     };
 
@@ -113,17 +126,20 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
         var hasNoneLeft = _names is not null && _names.IsSubsetOf(names);
         (_names, _joinableUntil) = (names, hasNoneLeft ? _joinableUntil : self.Seen);
 
-        var holders = present.FindAll(one => MayBeInCluster(one.Entry) && !IsGone(one));
+        var heard = present.FindAll(static one => one.SilentSteps == 0 && !IsPending(one.Entry));
+        _quietSteps = heard.Count > 0 ? 0 : _quietSteps + 1;
+
+        var holders = present.FindAll(one => HoldsBack(one.Entry) && !IsGone(one));
         if (holders.Count == 0)
         {
             return HasClaimed ? null : new FormationStep.Claim(self with { Stage = InstanceStage.Forming });
         }
 
         HasClaimed = false;
-        var responding = holders.Find(static one
-            => one is { SilentSteps: 0, Responses: > 0, Entry.Stage: not InstanceStage.Waiting });
+        var responding = heard.Find(static one => one.Responses > 0);
         var latest = holders.MinBy(static one => one.SilentSteps)!;
-        return new FormationStep.Write(self with { Waited = latest.SilentSteps + 1 }, responding?.Entry, latest.Entry);
+        var silent = IsPending(latest.Entry) ? null : latest.Entry;
+        return new FormationStep.Write(self with { Waited = latest.SilentSteps + 1 }, responding?.Entry, silent);
     }
 
     private Observed Observe(InstanceEntry entry, InstanceView self, List<InstanceEntry> waiters, TimeSpan now)

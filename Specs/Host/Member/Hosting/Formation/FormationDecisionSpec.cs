@@ -100,17 +100,44 @@ public sealed class FormationDecisionSpec
             StepOf(decision, revision: 16, successor with { Seen = 14 }, other with { Seen = 14 }));
     }
 
-    [Fact]
-    public void Instances_that_keep_crashing_at_new_addresses_delay_the_first_seed_node_by_one_patience()
+    [Theory]
+    [InlineData("is dead", 9)]
+    [InlineData("keeps crashing at one address", 9)]
+    [InlineData("keeps crashing at new addresses", 9)]
+    [InlineData("cannot read", 9)]
+    [InlineData("stays joining", 19)]
+    public void Instance_that_never_gets_up_delays_the_first_seed_node_for_a_limited_time(string fault, int delay)
     {
         var decision = new FormationDecision(true, patience: 20);
 
-        var claimedAt = Enumerable.Range(0, 100).First(second => StepAt(second) is FormationStep.Claim);
+        var claimedAt = Enumerable.Range(0, 100)
+            .First(second => StepOf(decision, second, EntriesAt(second)) is FormationStep.Claim);
 
-        Assert.Equal(20, claimedAt);
+        Assert.Equal(delay, claimedAt);
 
-        FormationStep? StepAt(int second) => StepOf(
-            decision, second, [.. Enumerable.Range(0, second + 1).Select(static at => Waiting($"crashed{at}", at))]);
+        InstanceEntry[] EntriesAt(int second) => fault switch
+        {
+            "is dead" => [Waiting("other")],
+            "keeps crashing at one address" => [Waiting($"other{second}", second) with { Key = "other" }],
+            "cannot read" => [Waiting("other") with { ModRevision = second }],
+            "stays joining" => [Waiting("other", second) with { Stage = InstanceStage.Joining, ModRevision = second }],
+            _ => [.. Enumerable.Range(0, second + 1).Select(static at => Waiting($"other{at}", at))],
+        };
+    }
+
+    [Fact]
+    public void Instance_that_stays_joining_does_not_respond_to_those_that_are_up()
+    {
+        var decision = new FormationDecision(false, patience: 20);
+        var own = Waiting("own") with { Stage = InstanceStage.Joining };
+
+        Assert.IsType<FormationStep.Write>(StepAt(1));
+        Assert.Null(StepAt(2));
+
+        FormationStep? StepAt(int second) => decision.Next(
+            new(own, ["own"]),
+            [own with { ModRevision = 2 * second }, Voter("up", 1) with { ModRevision = (2 * second) + 1 }],
+            TimeSpan.FromSeconds(second));
     }
 
     [Theory]
