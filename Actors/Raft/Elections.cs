@@ -73,7 +73,7 @@ internal static class Elections
         {
             BecomeFollower(s, MemberId.None, fx);
         }
-        else if (s.Settings.PreVote)
+        else if (s.Settings.PreVote || MayHaveLedNextTerm(s))
         {
             PreCampaign(s, fx);
         }
@@ -284,6 +284,13 @@ internal static class Elections
             fx.Add(new RaftEffect.Send(new PeerMessage.EntryCommitted(s.Id, peer, index, term)));
         }
     }
+
+    /// <summary>
+    /// A member that was rolled back to a time within its last launch could win a term again that it has already led,
+    /// because its voters would repeat their votes. A pre-vote makes them report that term instead.
+    /// </summary>
+    private static bool MayHaveLedNextTerm(RaftState s) =>
+        s.StartupGuard is not null && s.Term == s.EarlierLaunchesTerm;
 
     /// <summary>Starts a pre-vote, which tests whether a campaign could succeed without changing any term.</summary>
     private static void PreCampaign(RaftState s, List<RaftEffect> fx)

@@ -116,7 +116,8 @@ internal static class SettingTable
     {
         Heirs = Heirs.All,
         Section = "Clustering",
-        Help = "Run a pre-vote before each election, so that a member that returns does not disrupt the leader.",
+        Help = "Run a pre-vote before each election, so that a member that returns does not disrupt the leader. "
+            + "The first election after a start has one even if this is false.",
     });
 
     public static readonly Setting<int> LeaderPriority = Add<int>(new("leader-priority", 0)

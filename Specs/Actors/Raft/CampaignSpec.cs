@@ -51,6 +51,23 @@ public sealed class CampaignSpec
     }
 
     [Theory]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    [InlineData(false, false, false)]
+    public void Member_without_pre_votes_uses_one_only_while_it_starts_and_knows_no_later_term(
+        bool isStarting, bool knowsLaterTerm, bool usesPreVote)
+    {
+        var member = new CoreMember(adjust: static settings => settings with { PreVote = false }).After(5000);
+        var state = member.State;
+        state.StartupGuard = isStarting ? new StartupGuard(TimeSpan.Zero, state.Settings.ElectionTimeout) : null;
+        state.EarlierLaunchesTerm = knowsLaterTerm ? state.Term - 1 : state.Term;
+
+        member.Do(RaftCore.ElectionTimeout);
+
+        Assert.Equal(usesPreVote ? RaftRole.PreCandidate : RaftRole.Candidate, state.Role);
+    }
+
+    [Theory]
     [InlineData(1, true)]
     [InlineData(2, false)]
     public void Recovering_member_campaigns_only_for_a_term_in_which_it_cannot_have_voted(long voted, bool campaigns)
