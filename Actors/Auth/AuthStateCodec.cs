@@ -23,8 +23,12 @@ internal static class AuthStateCodec
     public static AuthState Decode(ReadOnlyMemory<byte> bytes)
     {
         ProtoFields fields = bytes;
-        return AuthState.Of(
+        var state = AuthState.Of(
             fields.Bool(1), fields.UInt64(2), fields.Messages(3, DecodeUser), fields.Messages(4, DecodeRole));
+
+        // It would be encoded as no bytes, which stand for the initial state.
+        var isBlank = state is { IsEnabled: false, Revision: 0, Users.Count: 0, Roles.Count: 0 };
+        return isBlank ? AuthState.Initial : state;
     }
 
     /// <summary>etcd: <c>authpb.User</c>.</summary>

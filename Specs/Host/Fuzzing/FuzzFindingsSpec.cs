@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using ActorEtcd.Apply;
+using ActorEtcd.Auth;
 using ActorEtcd.Host.Client.Http2;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Bbolt;
@@ -40,6 +41,14 @@ public sealed class FuzzFindingsSpec
     [Fact]
     public void Header_block_with_a_table_size_update_after_a_field_is_refused()
         => Assert.Throws<Http2Exception>(static () => new HpackDecoder().Decode([0x82, 0x20], receiver: null));
+
+    [Fact]
+    public void Checkpoint_state_with_an_empty_auth_state_reads_like_one_without()
+    {
+        byte[] state = [.. ReplicatedStateCodec.Encode(AppliedStore.EmptyState), .. Field(5, [])];
+
+        Assert.Equal(AuthState.Initial.Revision, ReplicatedStateCodec.Decode(state).Auth.Revision);
+    }
 
     [Fact]
     public void Checkpoint_state_with_a_member_twice_is_malformed()
