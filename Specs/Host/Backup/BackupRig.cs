@@ -189,7 +189,13 @@ internal sealed class BackupRig
     public async Task<BackupTimeline> AssertRestorableAsync()
     {
         var timelines = await Replay.TimelinesAsync(Archive);
-        var timeline = Assert.Single(timelines, found => found.Ranges is [.., var range] && range.Last.Position == Leader.Position);
+        BackupTimeline[] current =
+            [.. timelines.Where(found => found.Ranges is [.., var range] && range.Last.Position == Leader.Position)];
+
+        // An uploader that leaves a directory with a fork begins the new timeline where the old one ends.
+        var left = current
+            .Where(one => current.Length > 1 && timelines.Count(any => any.Directory == one.Directory) > 1);
+        var timeline = Assert.Single(current.Except(left));
         var (store, points) = await Replay.NewestAsync(Archive, timeline);
         Assert.Equal(Leader.Store.StateBytes, store.StateBytes);
         Assert.Equal(Keys(Leader.Store), Keys(store));
