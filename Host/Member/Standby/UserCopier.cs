@@ -47,6 +47,8 @@ internal sealed class UserCopier(
 
     private bool AreUsersFrozen => node.Standby is { Phase: StandbyPhase.Promoting };
 
+    private bool MayHaveNewPasswords => _hidesPasswordChanges && (_hidesUsers || !node.Auth.Users.IsEmpty);
+
     public void WatchOpened(SourceWatch watch) => _watch = watch;
 
     public UsersCover ReadingBegun() => _cover = new UsersCover(time);
@@ -60,18 +62,18 @@ internal sealed class UserCopier(
     {
         await node.LinearizeAsync(cancellationToken).ConfigureAwait(false);
         return !AreUsersFrozen
-            && ((!fromSnapshot && await HasSourceUsersAsync(cancellationToken).ConfigureAwait(false))
+            && ((!fromSnapshot && await ShowsNoDifferenceAsync(cancellationToken).ConfigureAwait(false))
                 || await CopyUsersAsync(cancellationToken).ConfigureAwait(false) is not null);
     }
 
-    /// <summary>Whether the source's API shows no difference from this member's users and roles.</summary>
+    /// <summary>Whether the source's API proves that this member has its users, roles and passwords.</summary>
     public async Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken)
-        => await CompareUsersAsync(isFirst: true, cancellationToken).ConfigureAwait(false) is not null;
+        => await ShowsNoDifferenceAsync(cancellationToken).ConfigureAwait(false) && !MayHaveNewPasswords;
 
     public bool AreUsersDue() => calls.FollowedRevision > 0
         && time.GetElapsedTime(_usersPolledAt) > (_cover is { IsCompared: false } or { Wait: not null } ? PollInterval : UsersInterval);
 
-    public bool ArePasswordsDue() => _hidesPasswordChanges && calls.FollowedRevision > 0 && (_hidesUsers || !node.Auth.Users.IsEmpty)
+    public bool ArePasswordsDue() => MayHaveNewPasswords && calls.FollowedRevision > 0
         && time.GetElapsedTime(CopiedAt) > PasswordsInterval;
 
     public async Task FollowUsersAsync(CancellationToken cancellationToken)
@@ -140,6 +142,9 @@ internal sealed class UserCopier(
 
         return true;
     }
+
+    private async Task<bool> ShowsNoDifferenceAsync(CancellationToken cancellationToken)
+        => await CompareUsersAsync(isFirst: true, cancellationToken).ConfigureAwait(false) is not null;
 
     private async Task CoverToFenceAsync(UsersCover cover, CancellationToken cancellationToken)
     {

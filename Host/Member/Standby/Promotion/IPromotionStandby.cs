@@ -44,7 +44,7 @@ internal interface IPromotionStandby
     /// <summary>Copies the users, or fails if an attempt is recorded. Only a whole snapshot shows changed passwords.</summary>
     Task CopyUsersAsync(CancellationToken cancellationToken);
 
-    /// <summary>Whether the source shows no difference in users and roles. etcd 3.4 does not show changed passwords.</summary>
+    /// <summary>Whether the source proves users, roles and passwords equal. etcd 3.4 hides passwords.</summary>
     Task<bool> HasSourceUsersAsync(CancellationToken cancellationToken);
 
     /// <summary>Copies every lease from behind the attempt's fence. Returns those whose TTL the source did not reveal.</summary>

@@ -103,7 +103,8 @@ internal sealed partial class Promoter
     {
         if (!await standby.HasSourceUsersAsync(cancellationToken).ConfigureAwait(false))
         {
-            throw new PromotionException("they have changed at the source since they were copied, or cannot be listed");
+            throw new PromotionException("they have changed at the source since they were copied, cannot be listed, "
+                + "or are those of etcd 3.4, which does not show a new password");
         }
     }
 

@@ -40,6 +40,9 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
 
     public bool StopsSource { get; init; } = true;
 
+    /// <summary>Runs once, just before the first alarm is raised.</summary>
+    public Action? BeforeFence { get; set; }
+
     public bool IsDetaching { get; private set; }
 
     /// <summary>The source's <see cref="SimCluster.Disarms"/> when it last refused a write of this command; null if it never has.</summary>
@@ -158,6 +161,8 @@ internal sealed class SimOperator(StandbyHistory world, SimMember member) : IPro
         () =>
         {
             world.Require(!isActive || !IsSourceStandby, "promotion raises an alarm at a standby", Source.Name);
+            BeforeFence?.Invoke();
+            BeforeFence = null;
             _usersDue = Options.Force ? (Source.Auth.Revision, world.Clock.Now) : _usersDue;
             if (!isActive && world.CopiedAttempts.Contains(alarm.Member.Value % 1_000_000_000))
             {

@@ -30,6 +30,19 @@ internal sealed partial class StandbyHistory
         Finish();
     }
 
+    public void ChangePasswordBeforeFence()
+    {
+        Source.PutAndBeat();
+        Source.Administer(new AuthRequest.UserAdd("app", "b2xk"));
+        var command = new SimOperator(this, StartAndLoad().Members[0]);
+        Clock.Run(TimeSpan.FromSeconds(10));
+        command.Options.Force = true;
+        command.BeforeFence = () => Source.Administer(new AuthRequest.UserChangePassword("app", "bmV3"));
+        var error = Await(command.PromoteAsync());
+        Require(error is null, "promotion is refused without a cause", $"{error}");
+        Finish();
+    }
+
     public void DeclareUsersAtSource()
     {
         Source.PutAndBeat();

@@ -32,6 +32,12 @@ public sealed class StandbyHistorySpec(ITestOutputHelper output)
         => CheckAsync(isOldEtcd: true, static run => run.PromoteAfterUndoneUserChange(), Exemption.UndoneUserChange);
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Forced_promotion_that_misses_a_new_password_does_not_deny_the_loss(bool isOldEtcd)
+        => CheckAsync(isOldEtcd, static run => run.ChangePasswordBeforeFence());
+
+    [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]

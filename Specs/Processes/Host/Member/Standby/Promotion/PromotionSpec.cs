@@ -287,7 +287,7 @@ public sealed class PromotionSpec(ITestOutputHelper output) : IAsyncLifetime, ID
     }
 
     [Theory]
-    [InlineData("--force", "No v3 write was lost")]
+    [InlineData("--force", "No v3 key or lease was lost")]
     [InlineData("--clients-cut-off", "The cluster accepts writes")]
     public async Task Promotion_after_an_attempt_that_never_fenced_copies_the_users(string flag, string outcome)
     {
