@@ -18,7 +18,8 @@ internal sealed partial class BackupOracle
     private void NoteExpiry(string directory, string run, TimeSpan retention)
     {
         var others = rig.Target.Names(ObjectNames.Runs(directory)).Select(static name => ObjectNames.RunOf(name.Split('/')[2])!).Except(_prunedRuns.Keys.Append(run));
-        if (WasCorrupted && IntactBase(directory, run) is not null && !others.Any(PrecedesWindow)
+        if (WasCorrupted && IntactBase(directory, run) is { } deleted && !others.Any(PrecedesWindow)
+            && !others.Any(other => IntactBase(directory, other)?.Point.Position == deleted.Point.Position)
             && !IsInReleasedStretch(directory, run))
         {
             _prunedLastBases.Enqueue(run);
