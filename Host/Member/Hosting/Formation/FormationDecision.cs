@@ -74,8 +74,8 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
         }
 
         // One that cannot get in would exchange responses for good. But silence would cost it its entry.
-        var askers = IsPending(current) ? waiters : strangers.Select(static one => one.Entry);
-        var isFallingSilent = IsPending(current) && _observed[own.Key].Responses == 0;
+        var askers = IsPending(self.Entry) ? waiters : strangers.Select(static one => one.Entry);
+        var isFallingSilent = IsPending(self.Entry) && _observed[own.Key].Responses == 0;
         if (isFallingSilent || askers.Any(one => one.ModRevision > own.ModRevision))
         {
             return new FormationStep.Write(current);
@@ -105,15 +105,21 @@ internal sealed class FormationDecision(bool isFirstSeed, int patience)
         _ => true,
     };
 
-    // One that stays "joining" may be unknown to a running cluster, or wait for a dead member, and so would any that it
-    // lets join.
-    private bool IsContact(InstanceEntry entry) => entry.Stage switch
+    private bool IsContact(InstanceEntry entry)
     {
-        InstanceStage.Waiting => false,
-        InstanceStage.Joining => _observed.Values.All(static one
-            => one is { Entry.Stage: InstanceStage.Waiting } or { Entry.Stage: InstanceStage.Joining, Responses: > 0 }),
-        _ => true,
-    };
+        if (entry.Stage != InstanceStage.Joining)
+        {
+            return entry.Stage != InstanceStage.Waiting;
+        }
+
+        // It may be unknown to a running cluster, or wait for a dead member, and so would any that it lets join.
+        // But a cluster that was never up may only lack members, which a second one would take from it.
+        var hasBetterContact = _observed.Values.Any(static one => one.Responses > 0 && !IsPending(one.Entry));
+        var isAnySilent = _observed.Values
+            .Any(static one => one is { Responses: 0, Entry.Stage: not InstanceStage.Waiting });
+        var wasNeverUp = entry.Oldest.IsEmpty;
+        return !hasBetterContact && (wasNeverUp || !isAnySilent);
+    }
 
     // The last voter of a clean stop has no quorum to delete its entry, and may return at another address.
     private bool HasSuccessor(InstanceEntry entry) => !entry.Voter.IsNone

@@ -125,18 +125,25 @@ public sealed class FormationDecisionSpec
         };
     }
 
-    [Fact]
-    public void Instance_that_stays_joining_does_not_respond_to_those_that_are_up()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Instance_that_stays_joining_does_not_respond_to_those_that_are_up(bool hasClaimed)
     {
-        var decision = new FormationDecision(false, patience: 20);
+        var decision = new FormationDecision(hasClaimed, patience: 20);
         var own = Waiting("own") with { Stage = InstanceStage.Joining };
+        var stored = hasClaimed ? own with { Stage = InstanceStage.Forming } : own;
+        if (hasClaimed)
+        {
+            decision.OnClaimed();
+        }
 
         Assert.IsType<FormationStep.Write>(StepAt(1));
         Assert.Null(StepAt(2));
 
         FormationStep? StepAt(int second) => decision.Next(
             new(own, ["own"]),
-            [own with { ModRevision = 2 * second }, Voter("up", 1) with { ModRevision = (2 * second) + 1 }],
+            [stored with { ModRevision = 2 * second }, Voter("up", 1) with { ModRevision = (2 * second) + 1 }],
             TimeSpan.FromSeconds(second));
     }
 
@@ -153,6 +160,22 @@ public sealed class FormationDecisionSpec
         StepOf(decision, revision: 2, [.. entries.Select(static entry => entry with { ModRevision = 2 })]);
 
         Assert.Equal(offered, Assert.Single(decision.Responding).Name);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void Instance_that_is_not_up_yet_is_offered_beside_a_silent_one_only_if_its_cluster_was_never_up(
+        bool wasUp, int offered)
+    {
+        var decision = new FormationDecision(false, patience: 20);
+        var joining = Waiting("joining") with { Stage = InstanceStage.Joining, Oldest = wasUp ? ["dead"] : [] };
+        var dead = Waiting("dead") with { Stage = wasUp ? InstanceStage.Up : InstanceStage.Forming };
+
+        StepOf(decision, revision: 1, joining, dead);
+        StepOf(decision, revision: 2, joining with { ModRevision = 2 }, dead);
+
+        Assert.Equal(offered, decision.Responding.Count());
     }
 
     [Theory]
