@@ -33,8 +33,10 @@ internal static class Refusals
             + "use the --initial-cluster that `etcdctl member add` prints");
     }
 
-    public static StartDecision NoOtherVoter(MemberId id) => new StartDecision.Refuse(
-        $"member {id} has lost its data, and there is no other voter to recover it from; {Remedies.Recover}");
+    public static StartDecision NoOtherVoter(MemberId id, PeerMemberList peer) => new StartDecision.Refuse(
+        $"member {id} has lost its data, and according to the peer at {peer.Url} there is no other voter to recover "
+        + "it from. If the cluster has one, start it, list it in --initial-cluster, and try again. "
+        + $"Otherwise {Remedies.Recover}");
 
     public static StartDecision NothingLeft(StartupSettings settings, DirectoryState state) => new StartDecision.Refuse(
         $"data directory {settings.DataDirectory} is incomplete: {state.Fault}, and no peer lists this member. Start the other members, "

@@ -12,7 +12,10 @@ internal sealed class StartDecider
     private readonly DirectoryState _state;
     private readonly Func<string, IPAddress[]> _resolve;
 
-    /// <summary>Responses from this member's cluster. Peers with a leader come first, since the others may be out of date.</summary>
+    /// <summary>
+    /// Responses from this member's cluster. Peers with a leader come first, since the others may be out of date. Among
+    /// equals, a list with a single voter comes last: it rules out log recovery, which corrects any other old list.
+    /// </summary>
     private readonly PeerMemberList[] _peers;
 
     private readonly PeerMemberList[] _responses;
@@ -30,7 +33,8 @@ internal sealed class StartDecider
         // A forced member takes neither data nor an identity from the peers that it is about to remove.
         _responses = settings.ForceNewCluster ? [] : responses;
         _peers = [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId))
-            .OrderByDescending(static peer => peer.HasLeader)];
+            .OrderByDescending(static peer => peer.HasLeader)
+            .ThenBy(static peer => peer.Members.Count(static member => !member.IsLearner) == 1)];
     }
 
     private bool KnowsItIsRemoved => _state.Known?.IsRemoved(_state.Self) == true;
@@ -133,7 +137,7 @@ internal sealed class StartDecider
         var needsRecovery = RanBefore(id) || (_state.HasLostLog && quarantine is null);
         return !needsRecovery ? new StartDecision.Join(id, listing.Table, quarantine)
             : listing.Table.Voters.Any(voter => voter.Id != id) ? new StartDecision.Recover(id, listing.Table, quarantine)
-            : Refusals.NoOtherVoter(id);
+            : Refusals.NoOtherVoter(id, listing.Peer);
     }
 
     private StartDecision Restart()

@@ -60,6 +60,9 @@ public sealed class StartDeciderSpec
     private static readonly PeerMemberList OfTwo = Leaderless(From(B)) with { Members = [A, B] };
     private static readonly PeerMemberList OfLearner = OfTwo with { Members = [A, B with { IsLearner = true }] };
 
+    private static readonly PeerMemberList[] LaggingLearnerAndVoter =
+        [OfLearner, Leaderless(From(C)) with { Members = [A, B with { IsLearner = true }, C] }];
+
     private static readonly PeerMemberList InPair = From(B) with { Members = [A, B], HasArbiter = true };
 
     private static readonly Dictionary<string, (StartupSettings Settings, DirectoryState State, PeerMemberList[] Peers, string Expected)> Table = new()
@@ -78,6 +81,10 @@ public sealed class StartDeciderSpec
         ["empty, existing, one peer lags"] = (Existing, Empty, [From(B, A), From(C, Successor)], "^join successor$"),
         ["empty, existing, ran, two voters"] = (Existing, Empty, [From(B) with { Members = [A, B] }], "^recover A$"),
         ["empty, existing, ran, only voter"] = (Existing, Empty, [From(B) with { Members = [A, B with { IsLearner = true }] }], "^refuse.*no other voter.*`actor-etcd recover`"),
+        ["empty, existing, ran, two voters, a learner lags"] = (Existing, Empty, LaggingLearnerAndVoter, "^recover A$"),
+        ["empty, embedded, ran, two voters, a learner lags"] = (Embedded, Empty, LaggingLearnerAndVoter, "^recover A$"),
+        ["empty, existing, ran, only a lagging learner responds"] =
+            (Existing, Empty, [OfLearner], "^refuse.*the peer at http://b.*If the cluster has one, start it"),
         ["empty, existing, newer cluster"] = (Existing with { Version = "3.5.0" }, Empty, Quorum(Unstarted), "incompatible"),
         ["empty, embedded joiner lists some members"] = (Embedded with { IsJoining = true }, Empty, Quorum(Unstarted, Founder("d")), "^join A$"),
         ["empty, embedded joiner was not added"] = (Embedded with { IsJoining = true }, Empty, Quorum(), "etcdctl member add a"),
@@ -146,6 +153,7 @@ public sealed class StartDeciderSpec
         ["forced, beside the holder"] = (Forced, Intact, [InPair with { IsHolder = true }], Splits),
         ["forced, beside a restarted holder"] = (Forced, Intact, [Leaderless(InPair)], "^refuse.*could split a pair"),
         ["corrupt, two voters"] = (New, Corrupt, [From(B) with { Members = [A, B] }], Empties),
+        ["corrupt, two voters, a learner lags"] = (New, Corrupt, LaggingLearnerAndVoter, Empties),
         ["corrupt, two voters, no peer"] = (New, Corrupt with { Known = MemberTable.Of(ClusterId, [A, B]) }, [], Empties),
         ["corrupt, two voters, WAL elsewhere"] = (New with { WalDirectory = "/wal" }, Corrupt, [From(B) with { Members = [A, B] }], "^refuse.*and the --wal-dir away"),
         ["corrupt, only voter"] = (New, Corrupt, [From(B) with { Members = [A, B with { IsLearner = true }] }], "^refuse.*`actor-etcd recover`.*no other voter"),
