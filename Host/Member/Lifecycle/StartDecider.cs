@@ -12,10 +12,7 @@ internal sealed class StartDecider
     private readonly DirectoryState _state;
     private readonly Func<string, IPAddress[]> _resolve;
 
-    /// <summary>
-    /// Responses from this member's cluster. Peers with a leader come first, since the others may be out of date. Among
-    /// equals, a list with a single voter comes last: it rules out log recovery, which corrects any other old list.
-    /// </summary>
+    /// <summary>Responses from this member's cluster, in <see cref="MemberListOrder"/>.</summary>
     private readonly PeerMemberList[] _peers;
 
     private readonly PeerMemberList[] _responses;
@@ -32,9 +29,8 @@ internal sealed class StartDecider
 
         // A forced member takes neither data nor an identity from the peers that it is about to remove.
         _responses = settings.ForceNewCluster ? [] : responses;
-        _peers = [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId))
-            .OrderByDescending(static peer => peer.HasLeader)
-            .ThenBy(static peer => peer.Members.Count(static member => !member.IsLearner) == 1)];
+        _peers = MemberListOrder.BestFirst(
+            [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId))]);
     }
 
     private bool KnowsItIsRemoved => _state.Known?.IsRemoved(_state.Self) == true;

@@ -84,7 +84,11 @@ public sealed class StartDeciderSpec
         ["empty, existing, ran, two voters, a learner lags"] = (Existing, Empty, LaggingLearnerAndVoter, "^recover A$"),
         ["empty, embedded, ran, two voters, a learner lags"] = (Embedded, Empty, LaggingLearnerAndVoter, "^recover A$"),
         ["empty, existing, ran, only a lagging learner responds"] =
-            (Existing, Empty, [OfLearner], "^refuse.*the peer at http://b.*If the cluster has one, start it"),
+            (Existing, Empty, [OfLearner], "^refuse.*the peer at http://b.*If a voter was added"),
+        ["empty, existing, ran, a former voter is back"] =
+            (Existing, Empty, [OfLearner, Leaderless(From(C)) with { Members = [A, C] }], "^refuse.*no other voter"),
+        ["empty, existing, ran, a learner replays an old list"] =
+            (Existing, Empty, [OfLearner with { HasLeader = true }, From(C) with { Members = [A, C] }], "^recover A$"),
         ["empty, existing, newer cluster"] = (Existing with { Version = "3.5.0" }, Empty, Quorum(Unstarted), "incompatible"),
         ["empty, embedded joiner lists some members"] = (Embedded with { IsJoining = true }, Empty, Quorum(Unstarted, Founder("d")), "^join A$"),
         ["empty, embedded joiner was not added"] = (Embedded with { IsJoining = true }, Empty, Quorum(), "etcdctl member add a"),
