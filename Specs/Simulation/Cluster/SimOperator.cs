@@ -125,21 +125,6 @@ internal sealed class SimOperator(SimWorld world)
         }
     }
 
-    /// <summary>Follows the advice of a member that is refused because this peer lists no other voter.</summary>
-    public void StopPeerWithOldList(string url)
-    {
-        SimMember peer = world.Members.First(each => each.IsUp && each.PeerUrl == url);
-        if (world.Changes.Table.IsRemoved(peer.Id))
-        {
-            peer.Leave();
-        }
-        else if (world.Changes.Voters > 1 && !IsOnlyBehindOnAdditions(peer))
-        {
-            peer.CrashNow();
-            world.Nemesis.StartAgain(peer);
-        }
-    }
-
     /// <summary>The victim of the last mistake is left behind by a forced member.</summary>
     public void GiveUp() => Victim = null;
 
@@ -171,9 +156,6 @@ internal sealed class SimOperator(SimWorld world)
     }
 
     private static bool IsSoleVoterOnDisk(SimMember member) => RaftSafety.ConfigurationOf(member.Disk.Durable.ToRecovered()).IsSoleVoter(member.Id);
-
-    /// <summary>The other voter's response overrules such a list, so the start must succeed without help.</summary>
-    private bool IsOnlyBehindOnAdditions(SimMember peer) => !peer.Known.Members.Keys.Any(world.Changes.Table.IsRemoved);
 
     private bool ListsPresentMembers(PeerMemberList peer) =>
         peer.Members.Select(static member => (member.Id, member.IsLearner))

@@ -120,11 +120,6 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
             return;
         }
 
-        if (Responses.FirstOrDefault(peer => refuse == Refusals.NoOtherVoter(member.Id, peer)) is { } witness)
-        {
-            world.Operator.StopPeerWithOldList(witness.Url);
-        }
-
         // A real start prints its advice only after it has waited for a quorum.
         bool advisesMove = refuse.Reason.Contains(Refusals.MoveDataAway(settings), StringComparison.Ordinal);
         _advisesMoveSince = advisesMove ? _advisesMoveSince ?? world.Now : null;
