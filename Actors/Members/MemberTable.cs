@@ -15,6 +15,9 @@ public sealed record MemberTable(ulong ClusterId, ImmutableSortedDictionary<Memb
     /// <summary>Null unless a recovery has recorded it.</summary>
     internal ClusterOrigin? Origin { get; init; }
 
+    /// <summary>Grows with every addition, promotion and removal, and so orders the tables of one history.</summary>
+    internal (int Changes, int Voters) Generation => (Members.Count + (2 * Removed.Count), Voters.Count());
+
     internal static MemberTable Of(ulong clusterId, IEnumerable<Member> members)
         => new(clusterId, members.ToImmutableSortedDictionary(static m => m.Id, static m => m));
 

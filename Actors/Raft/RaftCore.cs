@@ -191,6 +191,10 @@ internal static class RaftCore
         {
             fx.Add(new RaftEffect.Ignore(message, "the sender was removed"));
         }
+        else if (s.Recovery is not null && s.Settings.FormerMembers.Contains(message.From))
+        {
+            fx.Add(new RaftEffect.RemovedPeerIgnored(message.From));
+        }
         else if (PeerAdmission.Admit(s, message, fx))
         {
             Elections.HintIfRejected(s, message, fx);

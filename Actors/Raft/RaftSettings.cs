@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.ComponentModel;
 using ActorEtcd.Log;
 using ActorEtcd.Raft.Arbiter;
@@ -89,6 +90,12 @@ public sealed record RaftSettings
     /// recovered.
     /// </summary>
     public RaftConfiguration? LostLogGroup { get; init; }
+
+    /// <summary>
+    /// The members that were known as removed when this one started. Log recovery ignores them, because its own member
+    /// list is still empty, and an old copy of one would pass for a voter.
+    /// </summary>
+    internal ImmutableSortedSet<MemberId> FormerMembers { get; init; } = [];
 
     /// <summary>This launch began with <c>--force-new-cluster</c>, which has declared its log to be the cluster's.</summary>
     internal bool IsForced { get; init; }

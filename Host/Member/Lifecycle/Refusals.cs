@@ -35,7 +35,7 @@ internal static class Refusals
 
     public static StartDecision NoOtherVoter(MemberId id, PeerMemberList peer) => new StartDecision.Refuse(
         $"member {id} has lost its data, and according to the peer at {peer.Url} there is no other voter to recover "
-        + "it from. If a voter was added that this peer has missed, stop this peer, run that voter, and list it in "
+        + "it from. If a voter was added that this peer has missed, start that voter, and list it in "
         + $"--initial-cluster. Never start a former voter for this. Otherwise {Remedies.Recover}");
 
     public static StartDecision NothingLeft(StartupSettings settings, DirectoryState state) => new StartDecision.Refuse(

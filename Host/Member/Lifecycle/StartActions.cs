@@ -73,7 +73,7 @@ internal static class StartActions
         var members = MembersFile.Read(data);
         if (current is not null)
         {
-            members = members with { Known = current with { Removed = members.Known.Removed } };
+            members = members with { Known = current with { Removed = current.Removed.Union(members.Known.Removed) } };
             members.Write(data);
         }
 

@@ -12,7 +12,9 @@ internal sealed class StartDecider
     private readonly DirectoryState _state;
     private readonly Func<string, IPAddress[]> _resolve;
 
-    /// <summary>Responses from this member's cluster, in <see cref="MemberListOrder"/>.</summary>
+    /// <summary>
+    /// Responses from this member's cluster. Peers with a leader come first, and then the newest member lists.
+    /// </summary>
     private readonly PeerMemberList[] _peers;
 
     private readonly PeerMemberList[] _responses;
@@ -29,8 +31,8 @@ internal sealed class StartDecider
 
         // A forced member takes neither data nor an identity from the peers that it is about to remove.
         _responses = settings.ForceNewCluster ? [] : responses;
-        _peers = MemberListOrder.BestFirst(
-            [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId))]);
+        _peers = [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId))
+            .OrderByDescending(static peer => (peer.HasLeader, peer.Table.Generation))];
     }
 
     private bool KnowsItIsRemoved => _state.Known?.IsRemoved(_state.Self) == true;
@@ -168,8 +170,10 @@ internal sealed class StartDecider
 
         var hasPeers = _peers.Length > 0 || (_state.Known?.Members.Count ?? _settings.InitialCluster.Count) > 1;
 
+        var newest = listing is null || ListsFormerMember(listing.Peer) ? _state.Known : listing.Table;
+
         // One peer suffices to repair a segment, so the number of voters does not matter then.
-        var table = _state.Condition == DirectoryCondition.Repairable ? null : listing?.Table ?? _state.Known;
+        var table = _state.Condition == DirectoryCondition.Repairable ? null : newest;
         var voters = table?.Find(listing?.Member.Id ?? _state.Self) is { IsLearner: false } ? table.Voters.Count() : 0;
         var hasArbiter = _peers.Any(static peer => peer.HasArbiter);
         var awaitsQuorum = hasPeers && !_settings.ForceNewCluster;
@@ -177,6 +181,9 @@ internal sealed class StartDecider
             && listing.Table.Voters.All(voter => voter.Id == listing.Member.Id || RunsWithoutLeader(voter));
         return Refusals.NoQuorum(_settings, _state, awaitsQuorum, voters, hasArbiter, othersElectNoLeader);
     }
+
+    private bool ListsFormerMember(PeerMemberList peer) =>
+        _state.Known is { } known && peer.Members.Any(member => known.IsRemoved(member.Id));
 
     private bool RunsWithoutLeader(ActorEtcd.Members.Member voter) =>
         _peers.Any(peer => voter.PeerUrls.Contains(peer.Url) && peer is { HasLeader: false, IsRecovering: false });
@@ -252,6 +259,6 @@ internal sealed class StartDecider
     /// <summary>A member as one peer lists it.</summary>
     private sealed record Listing(PeerMemberList Peer, ActorEtcd.Members.Member Member)
     {
-        public MemberTable Table => MemberTable.Of(Peer.ClusterId, Peer.Members);
+        public MemberTable Table => Peer.Table;
     }
 }

@@ -79,9 +79,17 @@ internal static class MemberTransport
     private static string HealthOf(MemberRuntime member) =>
         member.Settings.Startup.ForceNewCluster && member.Node is not { Status.HasLeader: true }
             ? $$"""{"health":"false","reason":"RAFT NO LEADER","{{PeerMemberList.ForcedField}}":"{{member.Start.Self.Value}}"}"""
-        : member.Start.Directory.HasLostLog ? $$"""{"health":"false","reason":"{{PeerMemberList.RecoveryReason}}"}"""
-        : member.Node is { Status.HasLeader: true } ? $$"""{"health":"true",{{HolderOf(member)}}{{SoleVoterOf(member)}}"reason":""}"""
-        : $$"""{"health":"false",{{HolderOf(member)}}{{SoleVoterOf(member)}}"reason":"RAFT NO LEADER"}""";
+        : member.Start.Directory.HasLostLog
+            ? $$"""{"health":"false",{{RemovedOf(member)}}"reason":"{{PeerMemberList.RecoveryReason}}"}"""
+        : member.Node is { Status.HasLeader: true } ? $$"""{"health":"true",{{FieldsOf(member)}}"reason":""}"""
+        : $$"""{"health":"false",{{FieldsOf(member)}}"reason":"RAFT NO LEADER"}""";
+
+    private static string FieldsOf(MemberRuntime member) => HolderOf(member) + SoleVoterOf(member) + RemovedOf(member);
+
+    // A member that has lost its data could not otherwise tell a former voter from a present one.
+    private static string RemovedOf(MemberRuntime member) => member.Members.Removed is { IsEmpty: false } removed
+        ? $"\"{PeerMemberList.RemovedField}\":\"{string.Join(',', removed)}\","
+        : string.Empty;
 
     private static string HolderOf(MemberRuntime member) => member.Node?.Pair.Current is { Peer.IsNone: false } pair
         ? $"\"{PeerMemberList.HolderField}\":\"{(pair.IsHolder ? "true" : "false")}\","

@@ -55,6 +55,7 @@ internal static class NodeSettingsBuilder
             LeaderPriority = values.Get(SettingTable.LeaderPriority),
             RandomSeed = member.RandomSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue),
             LostLogGroup = start.LostLogGroup,
+            FormerMembers = start.Directory.HasLostLog ? start.Known.Removed : [],
         });
         return FitToHeap(HeapLimit.Bytes, new EtcdSettings
         {

@@ -25,6 +25,18 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>The field of <c>/health</c> with <see cref="CommitIndex"/>.</summary>
     public const string CommitIndexField = "commit-index";
 
+    /// <summary>The field of <c>/health</c> with <see cref="Removed"/>: hexadecimal, with commas.</summary>
+    public const string RemovedField = "removed";
+
+    /// <summary>The ids of former members. Releases before 0.7.0 report none.</summary>
+    public ImmutableSortedSet<MemberId> Removed { get; init; } = [];
+
+    /// <summary>A member that was removed between the two requests for this response still counts as listed.</summary>
+    public MemberTable Table => MemberTable.Of(ClusterId, Members) with
+    {
+        Removed = Removed.Except(Members.Select(static member => member.Id)),
+    };
+
     /// <summary>The peer URL that responded.</summary>
     public string Url { get; init; } = string.Empty;
 

@@ -117,6 +117,7 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
                 HasArbiter = FieldOf(health, PeerMemberList.HolderField).Length > 0,
                 IsHolder = FieldOf(health, PeerMemberList.HolderField) == "true",
                 SoleVoter = IncarnationOf(FieldOf(health, PeerMemberList.SoleVoterField)),
+                Removed = [.. IdsOf(FieldOf(health, PeerMemberList.RemovedField))],
                 CommitIndex = IndexOf(FieldOf(health, PeerMemberList.CommitIndexField)),
                 Forced = new MemberId(ulong.TryParse(FieldOf(health, PeerMemberList.ForcedField), CultureInfo.InvariantCulture, out var forced) ? forced : 0),
             };
@@ -129,6 +130,17 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
     }
 
     private static long IndexOf(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var at) ? at : 0;
+
+    private static IEnumerable<MemberId> IdsOf(string list)
+    {
+        foreach (var hex in list.Split(','))
+        {
+            if (ulong.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var id))
+            {
+                yield return new MemberId(id);
+            }
+        }
+    }
 
     private static Incarnation? IncarnationOf(string hex)
     {

@@ -60,6 +60,23 @@ public sealed class LogRecoverySpec
     public void Peer_that_has_applied_its_own_removal_is_no_source()
         => Assert.False(Votes(Report(Recovering(2), Second, static reply => reply with { Configuration = RaftConfiguration.OfVoters(Me), AppliedIndex = 4 })));
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Unlisted_voter_stands_in_for_the_listed_one_only_if_it_is_not_known_as_removed(bool isRemoved)
+    {
+        var member = new CoreMember(2, adjust: settings => settings with
+        {
+            LostLogGroup = settings.InitialConfiguration,
+            FormerMembers = isRemoved ? [Third] : [],
+        });
+        var own = RaftConfiguration.OfVoters(Me, Third);
+
+        Report(member, Third, reply => reply with { Configuration = own, AppliedIndex = 4 });
+
+        Assert.Equal(isRemoved, member.State.Recovery!.Floor is null);
+    }
+
     [Fact]
     public void Two_of_three_that_lost_their_logs_wait_for_the_operator()
     {

@@ -134,6 +134,7 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
         .Select(peer => new PeerMemberList(world.Initial.ClusterId, [.. peer.Known.Members.Values], "3.7.0")
         {
             Url = peer.PeerUrl,
+            Removed = peer.Known.Removed,
             HasLeader = peer is { Node.Status.HasLeader: true, Raft.Recovery: null },
             IsRecovering = peer.Raft?.Recovery is not null,
         });

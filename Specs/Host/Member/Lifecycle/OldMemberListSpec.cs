@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Members;
 using Xunit;
 using static ActorEtcd.Specs.Host.Member.Lifecycle.ExampleCluster;
 using ListedMember = ActorEtcd.Members.Member;
@@ -7,8 +8,8 @@ using ListedMember = ActorEtcd.Members.Member;
 namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
 /// <summary>
-/// Member A founds a cluster and is wiped after every possible series of four membership changes. Any two members,
-/// present or former, then respond without a leader, each with any list in which it once stood.
+/// Member A founds a cluster and is wiped after every possible series of four membership changes. Two peers then
+/// respond without a leader: one with the present list, and a present or former member with any list that it had.
 /// </summary>
 public sealed class OldMemberListSpec
 {
@@ -18,39 +19,30 @@ public sealed class OldMemberListSpec
     [
         .. from history in HistoriesFrom([[A]])
            let peers = PeersOf(history)
-           from one in peers
+           from one in peers.Where(peer => peer.Version == history.Length - 1)
            from other in peers
            where !one.Member.PeerUrls.SequenceEqual(other.Member.PeerUrls)
            select new Case(history, one, other),
     ];
 
     [Fact]
-    public void Only_voter_whose_learner_joined_after_the_other_voters_had_left_is_refused()
+    public void Only_voter_is_refused_whichever_old_list_responds_too()
     {
-        // No former voter can have the writes that this learner has.
-        var cases = Cases.Where(static it => it.IsCurrent(it.One)
-            && it.History.Where(list => Lists(list, it.One.Member)).All(HasOneVoter));
+        var cases = Cases.Where(static it => it.Present.Voters.Count() == 1).ToArray();
 
-        AssertAll(cases, static decision => decision is StartDecision.Refuse);
-    }
-
-    [Fact]
-    public void Voter_whose_fellow_voter_responds_recovers_although_a_peer_has_missed_additions_and_promotions()
-    {
-        var cases = Cases.Where(static it => it.IsCurrent(it.One) && !it.One.Member.IsLearner
-            && it.History[it.Other.Version].All(member => Lists(it.History[^1], member)));
-
-        AssertAll(cases, static decision => decision is StartDecision.Recover);
-    }
-
-    [Fact]
-    public void Start_in_either_order_of_the_responses_is_refused_or_not_alike() =>
-        Assert.DoesNotContain(Cases, static it => it.Decisions().DistinctBy(static one => one.GetType()).Count() > 1);
-
-    private static void AssertAll(IEnumerable<Case> cases, Func<StartDecision, bool> isExpected)
-    {
         Assert.NotEmpty(cases);
-        Assert.DoesNotContain(cases, it => !it.Decisions().All(isExpected));
+        Assert.DoesNotContain(cases, static it => !it.Decisions().All(static one => one is StartDecision.Refuse));
+    }
+
+    [Fact]
+    public void One_of_several_voters_recovers_with_the_present_list_whichever_old_one_responds_too()
+    {
+        var cases = Cases.Where(static it => it.Present.Voters.Count() > 1).ToArray();
+
+        Assert.NotEmpty(cases);
+        Assert.DoesNotContain(cases, static it => !it.Decisions().All(one => one is StartDecision.Recover recover
+            && recover.Members.Members.SequenceEqual(it.Present.Members)
+            && recover.Members.Removed.SetEquals(it.Present.Removed)));
     }
 
     private static IEnumerable<ListedMember[][]> HistoriesFrom(ListedMember[][] history) => history.Length > Changes
@@ -85,17 +77,13 @@ public sealed class OldMemberListSpec
     private static Peer[] PeersOf(ListedMember[][] history) =>
         [.. history.SelectMany(static (list, version) => list.Skip(1).Select(member => new Peer(member, version)))];
 
-    private static bool Lists(ListedMember[] list, ListedMember member) => list.Any(listed => listed.Id == member.Id);
-
-    private static bool HasOneVoter(ListedMember[] list) => list.Count(static member => !member.IsLearner) == 1;
-
     /// <param name="Member">As its own list has it.</param>
     /// <param name="Version">The place of that list in the history.</param>
     private sealed record Peer(ListedMember Member, int Version);
 
     private sealed record Case(ListedMember[][] History, Peer One, Peer Other)
     {
-        public bool IsCurrent(Peer peer) => peer.Version == History.Length - 1;
+        public MemberTable Present => TableAt(History.Length - 1);
 
         public StartDecision[] Decisions() => [Decide(One, Other), Decide(Other, One)];
 
@@ -106,10 +94,20 @@ public sealed class OldMemberListSpec
         private static string NameOf(ListedMember member) =>
             member == A ? "A" : $"{(member.IsLearner ? 'L' : 'V')}{member.Id}";
 
+        private static IEnumerable<MemberId> IdsOf(ListedMember[] list) => list.Select(static member => member.Id);
+
         private StartDecision Decide(params Peer[] peers) =>
             StartDecider.Decide(Existing, new(DirectoryCondition.Empty), peers.Select(ResponseOf));
 
-        private PeerMemberList ResponseOf(Peer peer) =>
-            new(ClusterId, [.. History[peer.Version]], "3.7.0") { Url = peer.Member.PeerUrls[0] };
+        private PeerMemberList ResponseOf(Peer peer) => new(ClusterId, [.. History[peer.Version]], "3.7.0")
+        {
+            Url = peer.Member.PeerUrls[0],
+            Removed = TableAt(peer.Version).Removed,
+        };
+
+        private MemberTable TableAt(int version) => MemberTable.Of(ClusterId, History[version]) with
+        {
+            Removed = [.. History[..version].SelectMany(IdsOf).Except(IdsOf(History[version]))],
+        };
     }
 }

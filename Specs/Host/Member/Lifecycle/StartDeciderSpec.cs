@@ -60,6 +60,7 @@ public sealed class StartDeciderSpec
     private static readonly PeerMemberList OfTwo = Leaderless(From(B)) with { Members = [A, B] };
     private static readonly PeerMemberList OfLearner = OfTwo with { Members = [A, B with { IsLearner = true }] };
 
+    private static readonly PeerMemberList OfOtherTwo = Leaderless(From(C)) with { Members = [A, C] };
     private static readonly PeerMemberList[] LaggingLearnerAndVoter =
         [OfLearner, Leaderless(From(C)) with { Members = [A, B with { IsLearner = true }, C] }];
 
@@ -86,9 +87,14 @@ public sealed class StartDeciderSpec
         ["empty, existing, ran, only a lagging learner responds"] =
             (Existing, Empty, [OfLearner], "^refuse.*the peer at http://b.*If a voter was added"),
         ["empty, existing, ran, a former voter is back"] =
-            (Existing, Empty, [OfLearner, Leaderless(From(C)) with { Members = [A, C] }], "^refuse.*no other voter"),
-        ["empty, existing, ran, a learner replays an old list"] =
-            (Existing, Empty, [OfLearner with { HasLeader = true }, From(C) with { Members = [A, C] }], "^recover A$"),
+            (Existing, Empty, [OfLearner with { Removed = [C.Id] }, OfOtherTwo], "^refuse.*no other voter"),
+        ["empty, existing, ran, a former learner is back"] =
+            (Existing, Empty, [OfLearner, OfOtherTwo with { Removed = [B.Id] }], "^recover A$"),
+        ["empty, existing, ran, a learner lists its predecessor"] = (
+            Existing,
+            Empty,
+            [OfLearner with { Members = [Predecessor, B] }, OfOtherTwo with { Removed = [Predecessor.Id] }],
+            "^recover A$"),
         ["empty, existing, newer cluster"] = (Existing with { Version = "3.5.0" }, Empty, Quorum(Unstarted), "incompatible"),
         ["empty, embedded joiner lists some members"] = (Embedded with { IsJoining = true }, Empty, Quorum(Unstarted, Founder("d")), "^join A$"),
         ["empty, embedded joiner was not added"] = (Embedded with { IsJoining = true }, Empty, Quorum(), "etcdctl member add a"),
@@ -158,6 +164,8 @@ public sealed class StartDeciderSpec
         ["forced, beside a restarted holder"] = (Forced, Intact, [Leaderless(InPair)], "^refuse.*could split a pair"),
         ["corrupt, two voters"] = (New, Corrupt, [From(B) with { Members = [A, B] }], Empties),
         ["corrupt, two voters, a learner lags"] = (New, Corrupt, LaggingLearnerAndVoter, Empties),
+        ["corrupt, only voter, a former voter is back"] =
+            (New, Corrupt with { Known = Alone.Known }, [OfOtherTwo], "^refuse.*`actor-etcd recover`.*no other voter"),
         ["corrupt, two voters, no peer"] = (New, Corrupt with { Known = MemberTable.Of(ClusterId, [A, B]) }, [], Empties),
         ["corrupt, two voters, WAL elsewhere"] = (New with { WalDirectory = "/wal" }, Corrupt, [From(B) with { Members = [A, B] }], "^refuse.*and the --wal-dir away"),
         ["corrupt, only voter"] = (New, Corrupt, [From(B) with { Members = [A, B with { IsLearner = true }] }], "^refuse.*`actor-etcd recover`.*no other voter"),

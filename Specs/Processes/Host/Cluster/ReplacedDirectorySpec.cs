@@ -177,6 +177,40 @@ public sealed class ReplacedDirectorySpec
     }
 
     [Fact]
+    public async Task Wiped_voter_waits_for_the_other_voter_although_a_copy_of_a_former_one_runs()
+    {
+        await using GrowingCluster cluster = await GrowingCluster.StartAsync("--strict-reconfig-check=false");
+        await cluster.GuardAsync(async () =>
+        {
+            var (first, former) = (cluster.Members[0], await cluster.AddAsync());
+            await former.TerminateAsync();
+            await CopyAsync(former);
+            await former.StartAndWaitAsync();
+            MemberProcess other = await cluster.AddAsync();
+            await cluster.RemoveAsync(former);
+            await PutAsync(first);
+            MemberProcess learner = await cluster.AddAsync(asLearner: true);
+            await GrowingCluster.HasAsync(learner, Acknowledged);
+            await Task.WhenAll(first.KillAsync(), other.KillAsync());
+            Directory.Delete(first.Settings.DataDir, recursive: true);
+            PutCopyBack(former);
+            former.Start();
+
+            await using var wiped = MemberProcess.Of(
+                ServerKind.ActorEtcd, first.Settings.Joining(other.Settings, learner.Settings));
+            wiped.Start();
+            await Poll.UntilAsync("it hears the former voter", Timeout, () => Task.FromResult(
+                wiped.Log.Contains("from removed member", StringComparison.Ordinal)
+                || wiped.Log.Contains(Recovered, StringComparison.Ordinal)));
+            Assert.DoesNotContain(Recovered, wiped.Log, StringComparison.Ordinal);
+
+            other.Start();
+            await LogsAsync(wiped, Recovered);
+            await GrowingCluster.HasAsync(wiped, Acknowledged);
+        });
+    }
+
+    [Fact]
     [Trait("Category", "Long")]
     public async Task Cold_copies_taken_one_after_another_and_all_put_back_serve_the_newest()
     {
