@@ -64,7 +64,7 @@ internal sealed class AuthChanges
     {
         var wanted = _to.Roles[role].Permissions.FirstOrDefault(one => HaveSameRange(one, unwanted));
         var had = _state.Roles[role].Permissions.Where(one => HaveSameRange(one, unwanted));
-        if (wanted is not null && had.Any(one => one.Type == PermissionType.ReadWrite || one == wanted))
+        if (wanted is not null && had.Any(static one => one.Type == PermissionType.ReadWrite))
         {
             Set(role, wanted);
         }

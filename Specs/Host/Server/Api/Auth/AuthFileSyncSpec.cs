@@ -12,6 +12,7 @@ public sealed class AuthFileSyncSpec(ITestOutputHelper output) : IDisposable
 {
     private const string OldLogins = "ci: root:old";
     private const string NewLogins = "root:new";
+    private const string TwoLogins = "{'users': {'root': {'passwordFile': 'old'}, 'ci': {'passwordFile': 'new'}}}";
 
     private readonly SimAuthHosts _hosts = new();
 
@@ -102,6 +103,59 @@ public sealed class AuthFileSyncSpec(ITestOutputHelper output) : IDisposable
 
         await _hosts.StartAsync(Old, 1);
         Assert.Equal(OldLogins, _hosts.Logins());
+    }
+
+    [Fact]
+    public async Task Member_that_gets_the_current_file_late_applies_it_too()
+    {
+        await _hosts.StartAsync(New, 1, 2, 3);
+        var late = Cluster.Running[3];
+        Cluster.Running.Remove(3);
+        await _hosts.SaveAsync("auth.json", Old, 1, 2);
+        Cluster.Apply(new AuthRequest.UserDelete("ci"));
+
+        Cluster.Running[3] = late;
+        await _hosts.SaveAsync("auth.json", Old, 3);
+
+        Assert.Equal(OldLogins, _hosts.Logins());
+    }
+
+    [Fact]
+    public async Task User_that_was_pruned_and_then_made_by_hand_stays_when_a_paused_member_goes_on()
+    {
+        await _hosts.StartAsync(Old, 1, 2, 3);
+        var paused = Cluster.Running[3];
+        Cluster.Running.Remove(3);
+        await _hosts.SaveAsync("auth.json", New, 1, 2);
+        Cluster.Apply(new AuthRequest.UserAdd("ci", ""));
+
+        Cluster.Running[3] = paused;
+        await Cluster.RefreshAsync(2);
+
+        Assert.Equal("ci: root:new", _hosts.Logins());
+    }
+
+    [Fact]
+    public async Task Changed_password_of_a_user_who_was_deleted_by_hand_does_not_bring_the_user_back()
+    {
+        _hosts.Reconfigure(1);
+        await _hosts.StartAsync(TwoLogins, 1);
+        Cluster.Apply(new AuthRequest.UserDelete("ci"));
+
+        await _hosts.SaveAsync("new", "rotated", 1);
+
+        Assert.Equal("root:old", _hosts.Logins());
+    }
+
+    [Fact]
+    public async Task User_who_was_added_without_a_password_gets_none_and_a_warning()
+    {
+        Cluster.Apply(new AuthRequest.UserAdd("ci", "", HasNoPassword: true));
+
+        await _hosts.StartAsync(TwoLogins, 1, 2, 3);
+
+        Assert.Equal(OldLogins, _hosts.Logins());
+        Assert.True(_hosts.HasWarned("cannot give a password to the user ci"));
     }
 
     [Theory]

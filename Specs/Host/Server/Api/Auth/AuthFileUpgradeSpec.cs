@@ -81,6 +81,34 @@ public sealed class AuthFileUpgradeSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Password_that_one_member_set_back_without_the_record_is_replaced_when_that_begins()
+    {
+        Cluster.SupportsRecord = false;
+        await _hosts.SaveAsync("old", "rotated", 1, 2);
+        await _hosts.StartAsync(Old, 3);
+        Assert.Equal("ci: root:old", _hosts.Logins("rotated"));
+
+        Cluster.SupportsRecord = true;
+        await Cluster.RefreshAsync(2);
+
+        Assert.Equal("ci: root:rotated", _hosts.Logins("rotated"));
+    }
+
+    [Fact]
+    public async Task User_that_only_a_late_member_remembers_as_declared_is_pruned_when_it_joins_the_record()
+    {
+        var late = Cluster.Running[3];
+        Cluster.Running.Clear();
+        await _hosts.StartAsync(New, 1, 2);
+        Assert.Equal("ci: root:new", _hosts.Logins());
+
+        Cluster.Running[3] = late;
+        await Cluster.RefreshAsync(2);
+
+        Assert.Equal("root:new", _hosts.Logins());
+    }
+
+    [Fact]
     public async Task Change_at_a_start_beside_an_older_member_applies_without_the_record()
     {
         Cluster.SupportsRecord = false;
