@@ -73,7 +73,9 @@ internal static class StartActions
         var members = MembersFile.Read(data);
         if (current is not null)
         {
-            members = members with { Known = current with { Removed = current.Removed.Union(members.Known.Removed) } };
+            // An earlier start may have taken the removal of a listed member from a peer of a given-up history.
+            var removed = current.Removed.Union(members.Known.Removed).Except(current.Members.Keys);
+            members = members with { Known = current with { Removed = removed } };
             members.Write(data);
         }
 

@@ -134,6 +134,7 @@ internal sealed class StartDecider
         var id = listing.Member.Id;
         var needsRecovery = RanBefore(id) || (_state.HasLostLog && quarantine is null);
         return !needsRecovery ? new StartDecision.Join(id, listing.Table, quarantine)
+            : FormerVoterCheck.Refusal(id, _peers) is { } refusal ? refusal
             : listing.Table.Voters.Any(voter => voter.Id != id) ? new StartDecision.Recover(id, listing.Table, quarantine)
             : Refusals.NoOtherVoter(id, listing.Peer);
     }

@@ -120,6 +120,12 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
             return;
         }
 
+        if (refuse.Reason.Contains(FormerVoterCheck.Finding, StringComparison.Ordinal))
+        {
+            // As advised. The simulated operator never puts back copies of all members.
+            world.Changes.StopRemoved();
+        }
+
         // A real start prints its advice only after it has waited for a quorum.
         bool advisesMove = refuse.Reason.Contains(Refusals.MoveDataAway(settings), StringComparison.Ordinal);
         _advisesMoveSince = advisesMove ? _advisesMoveSince ?? world.Now : null;

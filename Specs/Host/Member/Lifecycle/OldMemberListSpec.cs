@@ -34,10 +34,20 @@ public sealed class OldMemberListSpec
         Assert.DoesNotContain(cases, static it => !it.Decisions().All(static one => one is StartDecision.Refuse));
     }
 
+    // The responses are the same if the operator has gone back to that voter's copy, and it has later writes.
     [Fact]
-    public void One_of_several_voters_recovers_with_the_present_list_whichever_old_one_responds_too()
+    public void Start_beside_a_former_voter_is_refused()
     {
-        var cases = Cases.Where(static it => it.Present.Voters.Count() > 1).ToArray();
+        var cases = Cases.Where(static it => it.HasFormerVoter).ToArray();
+
+        Assert.NotEmpty(cases);
+        Assert.DoesNotContain(cases, static it => !it.Decisions().All(static one => one is StartDecision.Refuse));
+    }
+
+    [Fact]
+    public void One_of_several_voters_recovers_with_the_present_list_whichever_other_old_one_responds_too()
+    {
+        var cases = Cases.Where(static it => it.Present.Voters.Count() > 1 && !it.HasFormerVoter).ToArray();
 
         Assert.NotEmpty(cases);
         Assert.DoesNotContain(cases, static it => !it.Decisions().All(one => one is StartDecision.Recover recover
@@ -84,6 +94,8 @@ public sealed class OldMemberListSpec
     private sealed record Case(ListedMember[][] History, Peer One, Peer Other)
     {
         public MemberTable Present => TableAt(History.Length - 1);
+
+        public bool HasFormerVoter => !Other.Member.IsLearner && Present.IsRemoved(Other.Member.Id);
 
         public StartDecision[] Decisions() => [Decide(One, Other), Decide(Other, One)];
 

@@ -31,6 +31,17 @@ public sealed class StartActionsSpec
         Assert.Null(start.LostLogGroup);
     });
 
+    [Fact]
+    public void Recovery_that_restarts_keeps_the_removed_ids_unless_a_peer_with_a_leader_lists_them()
+    {
+        var leftOver = From(B) with { Members = [A, B], Removed = [C.Id, Successor.Id], HasLeader = false };
+        Start(_files, Existing, leftOver).Dispose();
+
+        using MemberStart again = Start(_files, Existing, Quorum(A));
+
+        Assert.Equal([Successor.Id], again.Known.Removed);
+    }
+
     [Theory]
     [InlineData(1, true)]
     [InlineData(2, false)]

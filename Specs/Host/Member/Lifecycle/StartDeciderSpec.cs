@@ -18,6 +18,7 @@ public sealed class StartDeciderSpec
     private const string Foreign = "^refuse.*would split.*another cluster.*move the data directory away";
     private const string Splits = "^refuse.*would split.*Start without the flag";
     private const string Outdated = "^refuse.*is older than its cluster.*move the data directory away";
+    private const string TwoClaims = "^refuse.*http://c.* runs as a voter.*stop the peer at http://b";
     private const string MovesWal = "^refuse.*move the data directory and the --wal-dir away";
 
     private static readonly ActorEtcd.Members.Member Unstarted = A with { Name = string.Empty };
@@ -87,7 +88,13 @@ public sealed class StartDeciderSpec
         ["empty, existing, ran, only a lagging learner responds"] =
             (Existing, Empty, [OfLearner], "^refuse.*the peer at http://b.*If a voter was added"),
         ["empty, existing, ran, a former voter is back"] =
-            (Existing, Empty, [OfLearner with { Removed = [C.Id] }, OfOtherTwo], "^refuse.*no other voter"),
+            (Existing, Empty, [OfLearner with { Removed = [C.Id] }, OfOtherTwo], TwoClaims),
+        ["empty, existing, ran, former voters have a leader"] =
+            (Existing, Empty, [OfTwo with { Removed = [C.Id] }, OfOtherTwo with { HasLeader = true }], TwoClaims),
+        ["empty, existing, ran, a former voter is back beside a quorum"] =
+            (Existing, Empty, [OfTwo with { Removed = [C.Id], HasLeader = true }, OfOtherTwo], "^recover A$"),
+        ["empty, existing, ran, a forced peer has removed the others"] =
+            (Existing, Empty, [From(B) with { Members = [B], Removed = [A.Id, C.Id] }, OfOtherTwo], "^recover A$"),
         ["empty, existing, ran, a former learner is back"] =
             (Existing, Empty, [OfLearner, OfOtherTwo with { Removed = [B.Id] }], "^recover A$"),
         ["empty, existing, ran, a learner lists its predecessor"] = (
