@@ -488,7 +488,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
 
     private void Fetched(RaftEffect.FetchCheckpoint fetch)
     {
-        if (world.Random.Next(4) == 0)
+        if (world.FetchFails())
         {
             Step((s, fx) => RaftCore.CheckpointFetchFailed(s, fetch.Manifest, fx));
         }

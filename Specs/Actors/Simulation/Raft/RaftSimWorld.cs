@@ -202,6 +202,8 @@ internal sealed class RaftSimWorld
 
     public TimeSpan FetchLatency() => TimeSpan.FromMilliseconds(Random.Next(_isHealed ? 50 : 1500));
 
+    public bool FetchFails() => Random.Next(4) == 0 && !_isHealed;
+
     private TimeSpan Delay() =>
         Settings.DelayMax * (_isHealed ? 0.05 : Random.NextDouble()) + TimeSpan.FromMilliseconds(0.1);
 
