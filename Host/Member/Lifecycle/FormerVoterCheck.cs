@@ -9,7 +9,7 @@ namespace ActorEtcd.Host.Member.Lifecycle;
 /// </summary>
 internal static class FormerVoterCheck
 {
-    public const string Finding = "although another peer knows it as removed";
+    public const string Finding = "runs as a voter although another peer knows it as removed";
 
     /// <param name="self">The member that has lost its data.</param>
     /// <param name="peers">The responses from its cluster.</param>
@@ -25,7 +25,7 @@ internal static class FormerVoterCheck
     }
 
     private static StartDecision.Refuse Undecided(MemberId self, PeerMemberList peer, PeerMemberList witness) => new(
-        $"member {self} has lost its data, and the peer at {peer.Url} runs as a voter {Finding}. Stop that voter, and "
-        + "start this member again. Only if you have put back copies of the members from before that removal, stop "
+        $"member {self} has lost its data, and the peer at {peer.Url} {Finding}. Stop that voter, and start this "
+        + "member again. Only if you have put back copies of the members from before that removal, stop "
         + $"the peer at {witness.Url} instead");
 }
