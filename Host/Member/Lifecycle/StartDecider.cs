@@ -31,8 +31,11 @@ internal sealed class StartDecider
 
         // A forced member takes neither data nor an identity from the peers that it is about to remove.
         _responses = settings.ForceNewCluster ? [] : responses;
-        _peers = [.. _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId))
-            .OrderByDescending(static peer => (peer.HasLeader, peer.Table.Generation))];
+        var peers = _responses.Where(peer => peer.ClusterId == (state.ClusterId ?? peer.ClusterId)).ToArray();
+
+        // Without the removed ids, a list from before a removal would pass for the newer one.
+        var showsAge = !peers.Any(static peer => peer.OmitsRemoved);
+        _peers = [.. peers.OrderByDescending(peer => (peer.HasLeader, showsAge ? peer.Table.Generation : default))];
     }
 
     private bool KnowsItIsRemoved => _state.Known?.IsRemoved(_state.Self) == true;

@@ -87,9 +87,8 @@ internal static class MemberTransport
     private static string FieldsOf(MemberRuntime member) => HolderOf(member) + SoleVoterOf(member) + RemovedOf(member);
 
     // A member that has lost its data could not otherwise tell a former voter from a present one.
-    private static string RemovedOf(MemberRuntime member) => member.Members.Removed is { IsEmpty: false } removed
-        ? $"\"{PeerMemberList.RemovedField}\":\"{string.Join(',', removed)}\","
-        : string.Empty;
+    private static string RemovedOf(MemberRuntime member) =>
+        $"\"{PeerMemberList.RemovedField}\":\"{string.Join(',', member.Members.Removed)}\",";
 
     private static string HolderOf(MemberRuntime member) => member.Node?.Pair.Current is { Peer.IsNone: false } pair
         ? $"\"{PeerMemberList.HolderField}\":\"{(pair.IsHolder ? "true" : "false")}\","

@@ -28,8 +28,11 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>The field of <c>/health</c> with <see cref="Removed"/>: hexadecimal, with commas.</summary>
     public const string RemovedField = "removed";
 
-    /// <summary>The ids of former members. Releases before 0.7.0 report none.</summary>
+    /// <summary>The ids of former members.</summary>
     public ImmutableSortedSet<MemberId> Removed { get; init; } = [];
+
+    /// <summary>The peer did not report <see cref="Removed"/>, which releases before 0.7.0 never do.</summary>
+    public bool OmitsRemoved { get; init; }
 
     /// <summary>A member that was removed between the two requests for this response still counts as listed.</summary>
     public MemberTable Table => MemberTable.Of(ClusterId, Members) with

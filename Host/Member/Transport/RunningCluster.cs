@@ -108,7 +108,11 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
             var clusterId = ClusterIdOf(response) ?? throw new HttpRequestException($"the response has no {MembersJson.ClusterIdHeader}");
             var members = MembersJson.Read(await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
             var version = await client.GetByteArrayAsync("/version", cancellation).ConfigureAwait(false);
-            reply = new PeerMemberList(clusterId, members, FieldOf(version, "etcdserver")) { Url = url };
+            reply = new PeerMemberList(clusterId, members, FieldOf(version, "etcdserver"))
+            {
+                Url = url,
+                OmitsRemoved = true,
+            };
             var health = await client.GetByteArrayAsync("/health", cancellation).ConfigureAwait(false);
             return reply with
             {
@@ -118,6 +122,7 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
                 IsHolder = FieldOf(health, PeerMemberList.HolderField) == "true",
                 SoleVoter = IncarnationOf(FieldOf(health, PeerMemberList.SoleVoterField)),
                 Removed = [.. IdsOf(FieldOf(health, PeerMemberList.RemovedField))],
+                OmitsRemoved = FindField(health, PeerMemberList.RemovedField) is null,
                 CommitIndex = IndexOf(FieldOf(health, PeerMemberList.CommitIndexField)),
                 Forced = new MemberId(ulong.TryParse(FieldOf(health, PeerMemberList.ForcedField), CultureInfo.InvariantCulture, out var forced) ? forced : 0),
             };
@@ -150,10 +155,14 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
         return isValid ? Incarnation.Read(bytes) : null;
     }
 
-    private static string FieldOf(byte[] body, string name)
+    private static string FieldOf(byte[] body, string name) => FindField(body, name) ?? string.Empty;
+
+    private static string? FindField(byte[] body, string name)
     {
         using var json = JsonDocument.Parse(body);
-        return json.RootElement.ValueKind == JsonValueKind.Object && json.RootElement.TryGetProperty(name, out var field) ? field.ToString() : string.Empty;
+        return json.RootElement.ValueKind == JsonValueKind.Object && json.RootElement.TryGetProperty(name, out var field)
+            ? field.ToString()
+            : null;
     }
 
     private Socket SocketFromSource(EndPoint address)

@@ -282,6 +282,19 @@ public sealed class StartDeciderSpec
         Assert.Matches(expected, Describe(StartDecider.Decide(settings, state, Enumerable.Reverse(peers))));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Longer_list_does_not_count_as_newer_beside_a_peer_that_reports_no_removals(bool isOtherOlderToo)
+    {
+        var present = OfTwo with { OmitsRemoved = true };
+        var former = OfOtherTwo with { Members = [A, C, Founder("d")], OmitsRemoved = isOtherOlderToo };
+
+        var decision = StartDecider.Decide(Existing, Empty, [present, former]);
+
+        Assert.Equal(present.Table.Members.Keys, Assert.IsType<StartDecision.Recover>(decision).Members.Members.Keys);
+    }
+
     [Fact]
     public void Forced_member_that_another_cluster_lists_under_another_host_name_is_refused()
     {

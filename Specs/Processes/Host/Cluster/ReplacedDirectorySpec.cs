@@ -1,4 +1,5 @@
 using System.Text;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Specs.Processes.Support;
@@ -183,6 +184,8 @@ public sealed class ReplacedDirectorySpec
         await cluster.GuardAsync(async () =>
         {
             var (first, former) = (cluster.Members[0], await cluster.AddAsync());
+            var response = await new RunningCluster(tls: null).AskAsync([first.Settings.PeerUrl], Timeout);
+            Assert.True(response is { OmitsRemoved: false, Removed.IsEmpty: true });
             await former.TerminateAsync();
             await CopyAsync(former);
             await former.StartAndWaitAsync();
