@@ -205,6 +205,9 @@ internal sealed partial class GrpcCall : IRemoteCaller
         }
     }
 
+    /// <summary>Whether this is the first call of its HTTP/2 connection, and has had no response.</summary>
+    public bool IsFirstAttempt => !HasOutput && _features.Get<IDismissalFeature>() is { IsFirstCall: true };
+
     /// <summary>The call's final status, once it has completed.</summary>
     internal GrpcStatus Outcome { get; private set; } = GrpcStatus.OK;
 

@@ -61,7 +61,11 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     {
         // Our clients close the connection themselves, which moves their streams. They would keep one that drains.
         var closesItself = IsOwnClient(call) && refusal is { } status && CallOutcomes.IsRefusedForNow(status.Message);
-        if (!closesItself && node.Serving.IsWorthLeaving)
+
+        // Each new connection restarts the Go client's round robin, which may choose this member again. If the
+        // connection stays, the client goes on to its next endpoint, or shows with a second call that it has none.
+        var mayTryNextEndpoint = IsGoClient(call) && call.IsFirstAttempt;
+        if (!closesItself && !mayTryNextEndpoint && node.Serving.IsWorthLeaving)
         {
             call.Account?.AskToRedial();
         }

@@ -300,6 +300,8 @@ internal sealed class ServerStream
 
     void IHttpRequestLifetimeFeature.Abort() => _connection.Reset(this, Frames.ErrorCancel);
 
+    bool IDismissalFeature.IsFirstCall => Id == 1;
+
     void IDismissalFeature.Dismiss(Func<bool> causeLasts, bool isUnprocessed)
         => _connection.Dismiss(causeLasts, isUnprocessed ? this : null);
 

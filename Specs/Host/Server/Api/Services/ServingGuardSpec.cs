@@ -125,6 +125,32 @@ public sealed class ServingGuardSpec
     }
 
     [Fact]
+    public async Task Go_client_on_a_new_connection_dials_again_only_after_its_second_refusal()
+    {
+        var connections = new List<string>();
+        await using var leader = new LeaderRequirement(static () => false, TimeSpan.FromHours(1))
+        {
+            OnRefusing = (call, refusal) =>
+            {
+                connections.Add(call.Account!.Name);
+                _clock.Jump(RedialPace.AgeMin * 2);
+                _guard.AskToRedial(call, refusal);
+            },
+        };
+        _member.SetOutage(Outage.Isolated);
+        await using var server = await StartAsync(Rpcs.LeaseKeepAlive, HandleAsync, leader);
+        using var client = new GrpcTestClient(server.EndPoint);
+
+        for (var calls = 0; calls < 6; calls++)
+        {
+            (string, string)[] headers = [.. GoOwnAndOtherClient[0], ("hasleader", "true")];
+            Assert.Equal(NoLeader, await MessageAsync(client, Rpcs.LeaseKeepAlive, headers));
+        }
+
+        Assert.Equal([2, 2, 2], connections.CountBy(static name => name).Select(static group => group.Value));
+    }
+
+    [Fact]
     public async Task Client_of_a_full_member_dials_again_unless_it_frees_space()
     {
         _member.Space.IsReserveShort = true;
