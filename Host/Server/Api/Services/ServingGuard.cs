@@ -12,7 +12,8 @@ namespace ActorEtcd.Host.Server.Api.Services;
 /// Applies the <see cref="ServingVerdict"/> to RPCs. Only etcd's Go client and ours are refused. Others may take a
 /// quick error for the whole cluster's, so they get etcd's signals: a wait, or with a full disk a lost connection.
 /// A client that belongs elsewhere is also asked to dial again, because its address may be that of a load balancer.
-/// Invariant: a unary call is sent elsewhere only before its handler runs, so repeating it is safe.
+/// Invariant: a unary call is sent elsewhere only before its handler runs, so repeating it is safe. The exception is
+/// a wait for a lock, whose repetition keeps its place in the queue.
 /// </summary>
 internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
 {
@@ -39,7 +40,8 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     {
         var guarded = next.Wrap(route, handler);
         var serve = route == Rpcs.Watch
-            ? call => IsOwnClient(call) ? guarded(call) : WatchAsync(guarded, call)
+            ? call => IsOwnClient(call) ? guarded(call) : RunUntilAsync(guarded, call, EndWatchAsync)
+            : route == Rpcs.Lock || route == Rpcs.Campaign ? call => RunUntilAsync(guarded, call, FollowLeaseAsync)
             : guarded;
         return route.RespondsEarly
             ? serve
@@ -87,7 +89,6 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
                 || waited >= node.Settings.Raft.HealthPeriod;
             if (!renewal.IsCompleted && isStuck && Refuse(verdict, call, isUnprocessed: false) is { } refusal)
             {
-                call.Account?.AbandonIfDraining();
                 call.Cancel(refusal);
                 throw refusal.ToException();
             }
@@ -114,6 +115,25 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     private static TimeSpan WaitOf(GrpcCall call) => !IsGoClient(call) || IsWatch(call) ? BriefWait
         : call.Remaining / WaitsPerDeadline is { } share && share < GoWaitMax ? share
         : GoWaitMax;
+
+    // The ending runs beside the handler, and may cancel the call.
+    private static async ValueTask RunUntilAsync(
+        GrpcHandler handler, GrpcCall call, Func<GrpcCall, CancellationToken, Task> end)
+    {
+        using var ended = new CancellationTokenSource();
+        call.MakeCancellable();
+        var ending = end(call, ended.Token);
+        try
+        {
+            await handler(call);
+        }
+        finally
+        {
+            // The call's object is reused, so nothing may cancel it later.
+            await ended.CancelAsync();
+            await ending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     private bool FailsOver(GrpcCall call)
         => !node.Serving.IsAlone && (IsGoClient(call) || call.RequestHeaders.ContainsKey(CallOutcomes.FailsOver.Key));
@@ -169,24 +189,10 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     }
 
     /// <summary>Ends the stream when its client should resume it at another member.</summary>
-    private async ValueTask WatchAsync(GrpcHandler handler, GrpcCall call)
-    {
-        using var ended = new CancellationTokenSource();
-        call.MakeCancellable();
-        var ending = MovesWatches(call)
-            ? EndInOutageAsync(call, ended.Token)
-            : Task.WhenAll(EndWhenFullAsync(call, ended.Token), FollowLeaseAsync(call, ended.Token));
-        try
-        {
-            await handler(call);
-        }
-        finally
-        {
-            // The call's object is reused, so nothing may cancel it later.
-            await ended.CancelAsync();
-            await ending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    private Task EndWatchAsync(GrpcCall call, CancellationToken ended)
+        => MovesWatches(call) ? EndInOutageAsync(call, ended)
+            : IsGoClient(call) ? Task.WhenAll(EndWhenFullAsync(call, ended), FollowLeaseAsync(call, ended))
+            : EndWhenFullAsync(call, ended);
 
     private async Task EndInOutageAsync(GrpcCall call, CancellationToken ended)
     {
@@ -204,15 +210,8 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         }
     }
 
-    // Otherwise a waiter would keep its lease elsewhere, get the lock, and never learn that. Nobody else would get it.
-    private static async Task FollowLeaseAsync(GrpcCall call, CancellationToken ended)
-    {
-        if (IsGoClient(call) && call.Account is { } connection)
-        {
-            await connection.AbandonedAsync(ended);
-            call.Cancel(CallOutcomes.TryElsewhere);
-        }
-    }
+    private Task FollowLeaseAsync(GrpcCall call, CancellationToken ended) => LeaseFollowing.EndAsync(
+        node.Serving, call, IsGoClient(call) ? CallOutcomes.TryElsewhere : EtcdErrors.Of(EtcdError.Timeout), ended);
 
     // The watch would stay silent until there is space again, whereas etcd's exit moves it.
     private async Task EndWhenFullAsync(GrpcCall call, CancellationToken ended)

@@ -14,13 +14,13 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
     private readonly Tally _own = new();
     private readonly TimeSpan _openedAt = budgets.Redials.Now;
     private SemaphoreSlim? _turns;
-    private TaskCompletionSource? _abandoned;
     private volatile Tally? _ofUser;
     private volatile bool _isEvicted;
     private volatile bool _isAskedToRedial;
     private bool _isClosed;
     private int _idleSeconds;
     private long _borrowedBytes;
+    private long _shortestLeaseTicks = long.MaxValue;
 
     /// <summary>The client's address and port, for the log.</summary>
     public EndPoint? Remote => remote;
@@ -55,6 +55,9 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
     public long LargestBuffer => budgets.BufferedBytesMax / 4;
 
     public bool HasLoan => Volatile.Read(ref _borrowedBytes) > 0;
+
+    /// <summary>Of the leases that the connection has renewed; the maximum if there is none.</summary>
+    public TimeSpan ShortestLeaseTtl => new(Volatile.Read(ref _shortestLeaseTicks));
 
     public long this[ClientResource resource] => _own[resource];
 
@@ -192,17 +195,13 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
         }
     }
 
-    /// <summary>If the connection drains, completes <see cref="AbandonedAsync"/>.</summary>
-    public void AbandonIfDraining()
+    public void Renewed(TimeSpan ttl)
     {
-        if (_isAskedToRedial)
+        lock (_gate)
         {
-            Abandoned().TrySetResult();
+            _shortestLeaseTicks = Math.Min(_shortestLeaseTicks, ttl.Ticks);
         }
     }
-
-    /// <summary>Completes when the streams on this connection should follow their client to its next one.</summary>
-    public Task AbandonedAsync(CancellationToken cancellationToken) => Abandoned().Task.WaitAsync(cancellationToken);
 
     /// <summary>Counts one second, and returns for how many the connection has had no call.</summary>
     public int CountIdleSecond()
@@ -240,7 +239,4 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
         _ofUser?.Add(resource, amount);
         budgets.Used.Add(resource, amount);
     }
-
-    private TaskCompletionSource Abandoned() => LazyInitializer.EnsureInitialized(
-        ref _abandoned, static () => new(TaskCreationOptions.RunContinuationsAsynchronously));
 }

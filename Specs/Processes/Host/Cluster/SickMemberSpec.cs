@@ -127,20 +127,34 @@ public sealed class SickMemberSpec : IDisposable
             await Poll.UntilAsync("the watch", Timeout, async () => (await GetAsync(isolated, "/metrics")).Contains("mvcc_watcher_total 1", StringComparison.Ordinal));
             Cut(isolated, [.. cluster.Members]);
             await ShowsAsync(isolated, "member_sick{reason=\"isolated\"}");
-            await Poll.UntilAsync("the stream to end", Timeout, () => WasEndedAsync("LeaseKeepAlive"));
+            await Poll.UntilAsync("the stream to end", Timeout, () => WasEndedAsync(isolated, "LeaseKeepAlive"));
             _links.HealAll();
             Assert.Contains("keepalived", await client.StandardOutput.ReadLineAsync().WaitAsync(Timeout), StringComparison.Ordinal);
-            Assert.False(await WasEndedAsync("Watch"));
+            Assert.False(await WasEndedAsync(isolated, "Watch"));
         }
         finally
         {
             client.Kill();
             observer.Kill();
         }
+    }
 
-        async Task<bool> WasEndedAsync(string method) => (await GetAsync(isolated, "/metrics")).Split('\n').Any(line =>
-            line.Contains($"\"{method}\"", StringComparison.Ordinal) && line.Contains("\"Unavailable\"", StringComparison.Ordinal)
-            && !line.EndsWith(" 0", StringComparison.Ordinal));
+    [Fact]
+    public async Task Lock_waiter_of_a_go_client_at_an_isolated_member_is_sent_elsewhere()
+    {
+        await using ThreeNodeCluster cluster = await StartLinkedAsync();
+        MemberProcess isolated = await cluster.FollowerAsync();
+        (await Etcdctl.UntilTakenAsync(isolated.Endpoint, "put", "name/0", "holder")).Succeeded();
+        await using var waiter = new ChildProcess(
+            new ProcessStartInfo(Etcdctl.Binary), [$"--endpoints={isolated.Endpoint}", "lock", "--ttl=10", "name"]);
+        await Poll.UntilAsync("the watch and a renewal", Timeout, async () =>
+            await GetAsync(isolated, "/metrics") is var metrics
+            && metrics.Contains("mvcc_watcher_total 1", StringComparison.Ordinal)
+            && HasCounted(metrics, "grpc_server_msg_sent_total", "\"LeaseKeepAlive\""));
+
+        Cut(isolated, [.. cluster.Members]);
+
+        await Poll.UntilAsync("the watch to end", Timeout, () => WasEndedAsync(isolated, "Watch"));
     }
 
     [DiskFaultsFact]
@@ -190,6 +204,13 @@ public sealed class SickMemberSpec : IDisposable
 
     private static Task StopReportHasAsync(MemberProcess asked, string text) => Poll.UntilAsync(text, Timeout, async () =>
         (await CtlRun.RunAsync([$"--endpoints={asked.Endpoint}", "member", "safe-to-stop"])).All.Contains(text, StringComparison.Ordinal));
+
+    private static bool HasCounted(string metrics, params string[] parts) => metrics.Split('\n').Any(line =>
+        parts.All(part => line.Contains(part, StringComparison.Ordinal))
+        && !line.EndsWith(" 0", StringComparison.Ordinal));
+
+    private async Task<bool> WasEndedAsync(MemberProcess member, string method)
+        => HasCounted(await GetAsync(member, "/metrics"), $"\"{method}\"", "\"Unavailable\"");
 
     private Task ShowsAsync(MemberProcess member, string series) => Poll.UntilAsync(series, Timeout, async () =>
         (await GetAsync(member, "/metrics")).Contains($"\nactor_etcd_{series} 1\n", StringComparison.Ordinal));

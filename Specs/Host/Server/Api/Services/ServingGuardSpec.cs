@@ -285,14 +285,35 @@ public sealed class ServingGuardSpec
         }
     }
 
-    [Fact]
-    public async Task Plain_watch_of_a_go_client_follows_its_lease_away_from_an_isolated_member()
+    [Theory]
+    [InlineData(nameof(Rpcs.Watch), 0, Elsewhere)]
+    [InlineData(nameof(Rpcs.Lock), 0, Elsewhere)]
+    [InlineData(nameof(Rpcs.Campaign), 2, "etcdserver: request timed out")]
+    public async Task Waiter_at_an_isolated_member_leaves_when_its_lease_would_have_expired_there(
+        string name, int kind, string message)
     {
-        var watching = new TaskCompletionSource();
+        var route = new[] { Rpcs.Watch, Rpcs.Lock, Rpcs.Campaign }
+            .Single(route => route.Path.EndsWith($"/{name}", StringComparison.Ordinal));
+        await using var server = await StartAsync(route, call =>
+        {
+            call.Account!.Renewed(TimeSpan.FromMilliseconds(30));
+            call.Account.Renewed(TimeSpan.FromHours(1));
+            return WatchInto(Outage.Isolated)(call);
+        });
+        using var client = new GrpcTestClient(server.EndPoint);
+        Assert.Equal(message, await MessageAsync(client, route, GoOwnAndOtherClient[kind]));
+    }
+
+    [Fact]
+    public async Task Plain_watch_in_an_outage_that_its_lease_outlasts_stays_although_the_renewals_move()
+    {
+        var (watching, healed) = (new TaskCompletionSource(), new TaskCompletionSource());
         await using var server = await StartAsync(Rpcs.Watch, async call =>
         {
+            call.Account!.Renewed(TimeSpan.FromHours(1));
             watching.SetResult();
-            await Task.Delay(Timeout.Infinite, call.CancellationToken);
+            await healed.Task.WaitAsync(call.CancellationToken);
+            await HandleAsync(call);
         });
         using var client = new GrpcTestClient(server.EndPoint);
         var watch = MessageAsync(client, Rpcs.Watch, GoOwnAndOtherClient[0]);
@@ -300,8 +321,10 @@ public sealed class ServingGuardSpec
         _clock.Jump(RedialPace.AgeMin);
 
         Assert.Equal(Elsewhere, await MessageAsync(client, Rpcs.LeaseGrant, GoOwnAndOtherClient[0]));
+        _member.SetOutage(Outage.None);
+        healed.SetResult();
 
-        Assert.Equal(Elsewhere, await watch.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Equal(Handled, await watch);
     }
 
     [Fact]
