@@ -208,6 +208,9 @@ internal sealed partial class GrpcCall : IRemoteCaller
     /// <summary>Whether this is the first call of its HTTP/2 connection, and has had no response.</summary>
     public bool IsFirstAttempt => !HasOutput && _features.Get<IDismissalFeature>() is { IsFirstCall: true };
 
+    /// <summary>Whether <see cref="Cancel"/> has told the client to repeat the call at another member.</summary>
+    public bool IsSentElsewhere() => _canceledWith == CallOutcomes.TryElsewhere;
+
     /// <summary>The call's final status, once it has completed.</summary>
     internal GrpcStatus Outcome { get; private set; } = GrpcStatus.OK;
 

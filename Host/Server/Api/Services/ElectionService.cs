@@ -28,8 +28,9 @@ internal sealed class ElectionService(EtcdNode node, ResponseHeaders headers)
 
     private ValueTask<CampaignResponse> CampaignAsync(CampaignRequest request, GrpcCall call) => QueueCalls.WaitAsync(node, call, request.Name.Memory, async credentials =>
     {
+        var value = new Bytes(request.Value.Memory);
         var (held, joinedAt) = await _waiters.AcquireAsync(
-            credentials, request.Name.Memory, request.Lease, new Bytes(request.Value.Memory), call.CancellationToken);
+            credentials, request.Name.Memory, request.Lease, value, call.IsSentElsewhere, call.CancellationToken);
 
         // etcd reports success to a candidate whose key is gone, which makes two leaders.
         return held is null ? throw QueueCalls.Failure(NotLeader) : new CampaignResponse

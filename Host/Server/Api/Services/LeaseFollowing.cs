@@ -24,18 +24,21 @@ internal static class LeaseFollowing
             return;
         }
 
-        ServingVerdict verdict;
+        bool belongsElsewhere;
         do
         {
             await member.WaitAsync(
                 _ => connection.ShortestLeaseTtl <= TtlMax && !member.Verdict(RequestClass.Read).Serves, ended);
+
+            // A quorum that returns meanwhile needs time for its election.
+            var couldOthersServe = member.MayOthersServe;
             var remaining = connection.ShortestLeaseTtl * LeastRemainingShare;
-            verdict = await member.SettleAsync(RequestClass.Read, remaining, ended);
+            var verdict = await member.SettleAsync(RequestClass.Read, remaining, ended);
+            belongsElsewhere = verdict.Reason == Outage.Removed
+                || (!verdict.Serves && couldOthersServe && member.MayOthersServe);
         }
-        while (!BelongsElsewhere());
+        while (!belongsElsewhere);
 
         call.Cancel(status);
-
-        bool BelongsElsewhere() => verdict.Reason == Outage.Removed || (!verdict.Serves && member.MayOthersServe);
     }
 }

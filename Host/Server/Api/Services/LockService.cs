@@ -19,7 +19,8 @@ internal sealed class LockService(EtcdNode node, ResponseHeaders headers)
 
     private ValueTask<LockResponse> LockAsync(LockRequest request, GrpcCall call) => QueueCalls.WaitAsync(node, call, request.Name.Memory, async credentials =>
     {
-        var (held, _) = await _waiters.AcquireAsync(credentials, request.Name.Memory, request.Lease, value: null, call.CancellationToken);
+        var (held, _) = await _waiters.AcquireAsync(
+            credentials, request.Name.Memory, request.Lease, value: null, call.IsSentElsewhere, call.CancellationToken);
         return held is null
             ? throw QueueCalls.Failure("mutex: session is expired")
             : new LockResponse { Header = headers.Message(held.ConfirmedAt), Key = UnsafeByteOperations.UnsafeWrap(held.Key.Memory) };

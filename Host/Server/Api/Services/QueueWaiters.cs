@@ -16,9 +16,15 @@ internal sealed class QueueWaiters(EtcdNode node)
     private readonly Dictionary<Bytes, Place> _places = [];
 
     /// <summary>Joins the queue and waits to be first, for as long as the user may write the key. A call that fails leaves the queue.</summary>
+    /// <param name="isRepeated">Whether the client will repeat the failed call, which then needs its place.</param>
     /// <returns>The claim, null if its key was deleted while it waited, and the revision at which it joined.</returns>
     public async Task<(Claim? Held, long JoinedAt)> AcquireAsync(
-        Credentials credentials, Bytes name, long givenLease, Bytes? value, CancellationToken cancellationToken)
+        Credentials credentials,
+        Bytes name,
+        long givenLease,
+        Bytes? value,
+        Func<bool> isRepeated,
+        CancellationToken cancellationToken)
     {
         var lease = await QueueCalls.LeaseAsync(new NodeStore(node, credentials), givenLease);
         var (keys, key) = (KeyQueue.KeysOf(name), KeyQueue.KeyOf(name, lease));
@@ -38,7 +44,9 @@ internal sealed class QueueWaiters(EtcdNode node)
         }
         finally
         {
-            if (Exit(key, place, isGranted: held is not null) is { } abandoned)
+            // Without a lease of the client's, the repetition gets a key of its own.
+            var keepsPlace = givenLease != 0 && isRepeated();
+            if (Exit(key, place, isGranted: held is not null) is { } abandoned && !keepsPlace)
             {
                 await LeaveAsync(name, abandoned, isLeaseOwn: givenLease == 0).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -17,6 +17,7 @@ public sealed class QueueWaitersSpec : NodeSpecBase
 
     private EtcdNode _node = null!;
     private QueueWaiters _waiters = null!;
+    private bool _isRepeated;
 
     [Fact]
     public async Task Waiter_is_granted_the_lock_only_after_the_holder_and_keeps_its_key()
@@ -68,6 +69,22 @@ public sealed class QueueWaitersSpec : NodeSpecBase
         Assert.Empty(await ContentAsync(_node));
     }
 
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 1)]
+    public async Task Call_that_is_sent_elsewhere_keeps_its_place_only_with_a_lease_of_its_client(bool hasOne, int keys)
+    {
+        var (_, lease) = await HeldAsync();
+        using var sentAway = new CancellationTokenSource();
+        var call = await WaitingAsync(hasOne ? lease : 0, sentAway.Token);
+
+        _isRepeated = true;
+        await sentAway.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.Equal(keys, (await ContentAsync(_node)).Length);
+    }
+
     /// <returns>The holder of the lock, and another lease.</returns>
     private async Task<(Claim Holder, long Lease)> HeldAsync()
     {
@@ -78,7 +95,7 @@ public sealed class QueueWaitersSpec : NodeSpecBase
     }
 
     private async Task<Claim?> AcquireAsync(long lease, CancellationToken caller)
-        => (await _waiters.AcquireAsync(Credentials.Internal, "job", lease, value: null, caller)).Held;
+        => (await _waiters.AcquireAsync(Credentials.Internal, "job", lease, null, () => _isRepeated, caller)).Held;
 
     /// <returns>The call, once it has joined.</returns>
     private async Task<Task<Claim?>> WaitingAsync(long lease, CancellationToken caller)

@@ -305,6 +305,35 @@ public sealed class ServingGuardSpec
     }
 
     [Fact]
+    public async Task Waiter_whose_quorum_has_been_down_gets_its_whole_time_again_when_that_returns()
+    {
+        var ttl = TimeSpan.FromMilliseconds(300);
+        var waited = TimeSpan.Zero;
+        var raft = new CoreMember().State;
+        await using var server = await StartAsync(Rpcs.Put, async call =>
+        {
+            raft.Health.Links.Dialed(CoreMember.Second, isPortClosed: true);
+            raft.Health.Links.Dialed(CoreMember.Third, isPortClosed: true);
+            _member.Observe(raft);
+            _member.SetOutage(Outage.NoLeader);
+            call.Account!.Renewed(ttl);
+            var began = _clock.GetTimestamp();
+            var ending = LeaseFollowing.EndAsync(_member, call, EtcdErrors.NoLeader, CancellationToken.None);
+
+            raft.Health.Links.Responded(CoreMember.Third, raft.Now);
+            _member.Observe(raft);
+            await ending;
+            waited = _clock.GetElapsedTime(began);
+            await HandleAsync(call);
+        });
+        using var client = new GrpcTestClient(server.EndPoint);
+
+        await MessageAsync(client, Rpcs.Put);
+
+        Assert.True(waited > ttl, $"it left after {waited}");
+    }
+
+    [Fact]
     public async Task Plain_watch_in_an_outage_that_its_lease_outlasts_stays_although_the_renewals_move()
     {
         var (watching, healed) = (new TaskCompletionSource(), new TaskCompletionSource());
