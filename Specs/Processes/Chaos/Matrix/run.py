@@ -141,6 +141,13 @@ def medians(options, server, cell):
     return results and {figure: statistics.median(result[figure] for result in results) for figure in NOISE}
 
 
+def with_other_clients_together(figures):
+    """A balancer decides which of them are at the faulty member, so only their sum is comparable."""
+    others = ("FailedJson", "FailedPickFirst", "FailedSingle")
+    rest = {figure: value for figure, value in figures.items() if figure not in others}
+    return {**rest, "FailedOtherPuts": sum(figures[figure] for figure in others)}
+
+
 def shortfalls(options, cell):
     ours, etcd = medians(options, "ours", cell), medians(options, "etcd", cell)
     if ours and is_pair(cell):
@@ -151,6 +158,8 @@ def shortfalls(options, cell):
     if not (ours and etcd):
         return [f"{cell}: no result; measure it with {'--etcd' if ours else '--ours'}"]
     noises = NOISE_OF_FAULT.get(cell.partition(".")[0], NOISE)
+    if cell.partition(".")[2] in BALANCERS:
+        ours, etcd, noises = map(with_other_clients_together, (ours, etcd, noises))
     return [
         f"{cell}: {figure} is {ours[figure]:.3g}, and etcd's is {etcd[figure]:.3g}"
         for figure, noise in noises.items() if ours[figure] > etcd[figure] * NOISE_FACTOR + noise
