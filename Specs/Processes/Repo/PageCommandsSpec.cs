@@ -60,7 +60,8 @@ public sealed partial class PageCommandsSpec
 
         string output = await RunAsync(WithFreePorts(Before + script), directory.Path);
 
-        Assert.All(printed, text => Assert.Contains(text, output, StringComparison.Ordinal));
+        Assert.All(printed, text => Assert.True(
+            output.Contains(text, StringComparison.Ordinal), $"expected:\n{text}\nin:\n{output}"));
     }
 
     /// <summary>What the page leaves running is ended with the shell.</summary>

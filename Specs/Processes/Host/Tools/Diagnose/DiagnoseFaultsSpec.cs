@@ -109,15 +109,27 @@ public sealed class DiagnoseFaultsSpec
         MemberProcess member = server.Process;
         string[] flags = [$"--endpoints={member.Endpoint}", DiagnoseTool.Patient, "-w", "json"];
         await member.KillAsync();
-        await member.StartAndWaitAsync();
+        await StartUntilReadyAsync();
         Assert.Equal([$"restarted {member.Settings.Name}"], (await DiagnoseTool.RunAsync(flags)).Findings());
 
         for (var stops = 1; stops <= 4; stops++)
         {
             await member.TerminateAsync();
-            await member.StartAndWaitAsync();
+            await StartUntilReadyAsync();
             string[] expected = stops < 4 ? [] : [$"restart_loop {member.Settings.Name}"];
             Assert.Equal(expected, (await DiagnoseTool.RunAsync(flags)).Findings());
+        }
+
+        // A member can serve a read before it is ready, which would be a finding of its own.
+        async Task StartUntilReadyAsync()
+        {
+            await member.StartAndWaitAsync();
+            using var http = new HttpClient();
+            await Poll.UntilAsync("the member to be ready", TimeSpan.FromSeconds(60), async () =>
+            {
+                using HttpResponseMessage ready = await http.GetAsync(new Uri($"{member.Settings.ClientUrl}/readyz"));
+                return ready.IsSuccessStatusCode;
+            });
         }
     }
 
