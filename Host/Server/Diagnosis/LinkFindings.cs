@@ -50,6 +50,7 @@ internal static class LinkFindings
     /// <returns>Null if the member has logged none since it last lost that link, or its log is not known.</returns>
     public static LogLine? LastFailedDial(MemberReport from, MemberReport to)
         => from.Log.Where(line => (line.IsFailedDial || line.IsLostLink) && line.Names(to))
+            .Reverse() // Of two lines with the same rounded age, the later one counts.
             .MinBy(static line => (line.Age, line.IsLostLink)) is { IsFailedDial: true } last ? last : null;
 
     // A member dates its symptoms only once it has served.
