@@ -49,9 +49,12 @@ internal static class LinkFindings
 
     /// <returns>Null if the member has logged none since it last lost that link, or its log is not known.</returns>
     public static LogLine? LastFailedDial(MemberReport from, MemberReport to)
-        => from.Log.Where(line => (line.IsFailedDial || line.IsLostLink) && line.Names(to))
-            .Reverse() // Of two lines with the same rounded age, the later one counts.
-            .MinBy(static line => (line.Age, line.IsLostLink)) is { IsFailedDial: true } last ? last : null;
+        => Last(from.Log.Where(line => (line.IsFailedDial || line.IsLostLink) && line.Names(to)))
+            is { IsFailedDial: true } last ? last : null;
+
+    /// <summary>Ages are rounded. Of lines with the same age, the last failed dial counts.</summary>
+    private static LogLine? Last(IEnumerable<LogLine> lines)
+        => lines.Reverse().MinBy(static line => (line.Age, line.IsLostLink));
 
     // A member dates its symptoms only once it has served.
     private static bool RejectsPeers(MemberReport member)
@@ -109,8 +112,8 @@ internal static class LinkFindings
     private static string? HandshakeFailure(MemberReport caller, MemberReport called)
         => caller.OpinionOf(called)?.Problem.Split(": ", 2) is [MemberReadiness.FailsHandshake, var reason] ? reason
             : caller.Reaches(called) == false
-                && caller.Log.Where(line => line.IsFailedDial && line.Names(called)).MinBy(static one => one.Age)
-                    is { } last && TlsFailure.IsRefusal(last.Text) ? "it has logged a TLS error"
+                && Last(caller.Log.Where(line => line.IsFailedDial && line.Names(called))) is { } last
+                && TlsFailure.IsRefusal(last.Text) ? "it has logged a TLS error"
             : null;
 
     private static IEnumerable<Finding> Broken(MemberReport[] running)

@@ -319,6 +319,22 @@ public sealed partial class FindingsSpec
     }
 
     [Theory]
+    [InlineData("Connection reset by peer", "Connection refused", "Compare the address")]
+    [InlineData("Connection refused", "No route to host", "Check that the host still has")]
+    [InlineData("tls: bad certificate", "Connection refused", "Compare the address")]
+    public void Advice_for_two_dials_of_the_same_age_follows_the_later(string earlier, string later, string advice)
+    {
+        var cluster = FindingsOf("one link, one way").Cluster;
+        LogLine[] log = [FailedDial(earlier), FailedDial(later)];
+        MemberReport[] members = [.. cluster.Members.Select(one => one with { Log = log })];
+        var findings = new Findings(cluster with { Members = members });
+        Assert.StartsWith(advice, Assert.Single(findings.All).Next, StringComparison.Ordinal);
+
+        static LogLine FailedDial(string reason)
+            => new(PeerProblems.DialFailed(2, $"dial http://m: {reason}").Line, Age: 9);
+    }
+
+    [Theory]
     [InlineData(1, "Look for 'rejected connection")]
     [InlineData(600, "Check the network")]
     public void Advice_for_a_lost_link_without_logs_follows_recent_rejections(int age, string advice)
