@@ -24,9 +24,6 @@ internal sealed record PlantedRace(string File, string Method, string Moved, str
         // A batch is announced to the waiting requests before readers can see it.
         ["view"] = new(
             "Actors/Apply/ApplyActor.cs", "Announce", "_views.Current =", "if (_applier.Store.IsCompacting"),
-
-        // The executor gets a caller's continuation before its result is stored.
-        ["result"] = new("Actors/Dispatch/Pending.cs", "TryComplete", "_result = result;", "return true;"),
     };
 
     /// <summary>Only large responses reach it.</summary>

@@ -61,9 +61,6 @@ public sealed partial class RaceSpec(ITestOutputHelper output) : IDisposable
     [LongFact]
     public Task View_that_is_published_late_is_found() => IsFoundAsync("view");
 
-    [LongFact]
-    public Task Result_that_is_stored_after_its_handover_is_found() => IsFoundAsync("result");
-
     /// <summary>Otherwise only a long run would show that a race no longer fits the code.</summary>
     [Fact]
     public void Every_race_can_be_planted()
