@@ -31,7 +31,7 @@ internal static class MatrixCell
 
         var log = new ChaosLog();
         PairFaults? pair = arbiter is null ? null : new PairFaults(cluster, arbiter, log);
-        await using var faults = new MatrixFaults(cluster, log, fault, pair);
+        await using var faults = new MatrixFaults(cluster, log, fault, pair) { IsBehindNginx = setup == "nginx" };
         await faults.PrepareAsync();
 
         // The client logs in at its endpoints in order, so both systems must get them in the same order of roles.

@@ -27,6 +27,8 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
     private readonly List<ChildProcess> _tracers = [];
     private int _leader;
 
+    public bool IsBehindNginx { get; init; }
+
     /// <summary>The members, beginning with the leader from before the fault.</summary>
     public IEnumerable<MemberProcess> ByRole => cluster.Members.Skip(_leader).Concat(cluster.Members.Take(_leader));
 
@@ -202,8 +204,8 @@ internal sealed class MatrixFaults(ChaosCluster cluster, ChaosLog log, string na
             await member.StartAndWaitAsync();
             await HealPairAsync();
 
-            // Clients reconnect after a back-off.
-            await Task.Delay(TimeSpan.FromSeconds(3));
+            // Clients reconnect after a back-off. The manual asks for the time in which nginx takes a member back.
+            await Task.Delay(TimeSpan.FromSeconds(IsBehindNginx ? 10 : 3));
         }
     }
 
