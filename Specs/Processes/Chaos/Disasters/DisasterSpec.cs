@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Host.Tools.Init;
 using ActorEtcd.Host.Tools.Recovery.Planning;
+using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Host.Member.Import;
 using ActorEtcd.Specs.Host.Tools.Recovery;
@@ -152,6 +153,12 @@ public sealed class DisasterSpec(ITestOutputHelper output)
     private static Task<EtcdctlResult> RecoverAsync(Disaster disaster, string directory, params string[] flags)
         => RecoverTool.RunAsync([.. disaster.Flags, "--yes", "-wjson", "--data-dir", directory, .. flags]);
 
+    /// <summary>Damage can take all of a young member's few files. Its directory looks like a wrong path.</summary>
+    private static bool RefusesEmptiedSource(Disaster disaster, string directory, EtcdctlResult result)
+        => result.ExitCode != 0 && !Path.Exists(directory) && disaster.Sources.Any(source => source.IsDamaged
+            && !File.Exists(Path.Combine(source.Path, "member", MetadataFile.FileName))
+            && result.Errors.Contains($"{source.Path} is a directory that holds no", StringComparison.Ordinal));
+
     private static Task<EtcdctlResult> BundleAsync(string folder, IEnumerable<Remnant> sources, params string[] flags)
     {
         InitCommand.Run(["--member=m1=10.0.0.1", "--out", folder], DateTimeOffset.UtcNow);
@@ -281,6 +288,12 @@ public sealed class DisasterSpec(ITestOutputHelper output)
     private async Task<string?> CheckLatestAsync(Disaster disaster, string directory)
     {
         var result = await RecoverAsync(disaster, directory);
+        if (RefusesEmptiedSource(disaster, directory, result))
+        {
+            _refusals++;
+            return null;
+        }
+
         var report = result.Report();
         if (result.ExitCode == 0)
         {
@@ -329,7 +342,8 @@ public sealed class DisasterSpec(ITestOutputHelper output)
     private async Task CheckEarlierAsync(Disaster disaster, long revision, string directory)
     {
         var result = await RecoverAsync(disaster, directory, $"--to-revision={revision}");
-        if (result.Report().TryGetProperty("sourceRevision", out var reached))
+        if (!RefusesEmptiedSource(disaster, directory, result)
+            && result.Report().TryGetProperty("sourceRevision", out var reached))
         {
             _earlierStates++;
             var fault = reached.GetInt64() == revision ? disaster.FaultOf(directory, revision) : $"it is at {reached}";
