@@ -21,6 +21,9 @@ internal sealed class Differential(EtcdChannel reference, EtcdChannel other)
 
     public bool HasSeenEnough => Differences >= DifferencesMax;
 
+    /// <summary>The first difference is that the reference did not respond.</summary>
+    public bool HasLostReference { get; private set; }
+
     public string Report => _differences.ToString();
 
     /// <summary>How often each outcome occurred, to show that the requests reach what they should.</summary>
@@ -47,6 +50,7 @@ internal sealed class Differential(EtcdChannel reference, EtcdChannel other)
         string actualText = actual != null ? _otherView.Text(actual) : actualError;
         if (expectedText != actualText && !_versions.Explains(_step, message, expectedError, actual, actualError))
         {
+            HasLostReference |= Differences == 0 && expectedError.StartsWith("Unavailable", StringComparison.Ordinal);
             Differences++;
             _differences.AppendLine($"request {_step}: {Shortened(request.ToString())}");
             _differences.AppendLine($"  expected {Shortened(expectedText)}");

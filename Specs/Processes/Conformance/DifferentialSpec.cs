@@ -15,62 +15,79 @@ namespace ActorEtcd.Specs.Processes.Conformance;
 public sealed class DifferentialSpec(ITestOutputHelper output)
 {
     private const int RequestsPerRun = 1_500;
-
-    // Fixed, because etcd 3.4 itself ends on some transactions that other seeds make: it panics where an operation fails
-    // that its check before the transaction let pass.
     private const int DefaultSeed = 1001;
+    private const int PanicsMax = 10;
     private const int RequestsBetweenHashes = 25;
 
     [Theory]
     [InlineData(1)]
     [LongInlineData(2)]
     [LongInlineData(1001)]
-    public async Task Random_requests_sent_to_both_servers_get_equal_responses(int defaultSeed)
-    {
-        int seed = SpecEnvironment.NextSeed(defaultSeed);
-        output.WriteLine($"seed {seed}");
-        await using SingleServer etcd = await SingleServer.StartAsync(ServerKind.Etcd);
-        await using SingleServer other = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);
-        var differential = new Differential(etcd.Channel, other.Channel);
-        var generator = new RequestGenerator(seed, comparesHashes: false);
-        for (int i = 0; i < RequestsPerRun && !differential.HasSeenEnough; i++)
+    public Task Random_requests_sent_to_both_servers_get_equal_responses(int defaultSeed)
+        => CompareAsync(defaultSeed, static async (seed, differential, _) =>
         {
-            await StepAsync(differential, generator);
-        }
+            var generator = new RequestGenerator(seed, comparesHashes: false);
+            for (int i = 0; i < RequestsPerRun && !differential.HasSeenEnough; i++)
+            {
+                await StepAsync(differential, generator);
+            }
 
-        ReportOutcomes(differential);
-        Assert.True(differential.Differences == 0, $"seed {seed}\n{differential.Report}\n{other.Process.Log}");
-    }
+            return differential;
+        });
 
     [Fact]
-    public async Task Store_hash_after_the_same_history_is_equal_at_every_revision()
-    {
-        int seed = SpecEnvironment.NextSeed(DefaultSeed);
-        output.WriteLine($"seed {seed}");
-        await using SingleServer etcd = await SingleServer.StartAsync(ServerKind.Etcd);
-        await using SingleServer other = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);
-        var history = new Differential(etcd.Channel, other.Channel);
-        var hashes = new Differential(etcd.Channel, other.Channel);
-        var generator = new RequestGenerator(seed, comparesHashes: true);
-        for (int i = 1; i <= RequestsPerRun && !hashes.HasSeenEnough; i++)
+    public Task Store_hash_after_the_same_history_is_equal_at_every_revision()
+        => CompareAsync(DefaultSeed, static async (seed, history, hashes) =>
         {
-            await StepAsync(history, generator);
-            if (i % RequestsBetweenHashes == 0)
+            var generator = new RequestGenerator(seed, comparesHashes: true);
+            for (int i = 1; i <= RequestsPerRun && !hashes.HasSeenEnough; i++)
             {
-                await hashes.SendAsync(new HashKVRequest());
-                await hashes.SendAsync(new HashKVRequest { Revision = (generator.Compacted + generator.Revision) / 2 });
-                await hashes.SendAsync(new HashKVRequest { Revision = generator.Revision + 1 });
+                await StepAsync(history, generator);
+                if (i % RequestsBetweenHashes == 0)
+                {
+                    long halfway = (generator.Compacted + generator.Revision) / 2;
+                    await hashes.SendAsync(new HashKVRequest());
+                    await hashes.SendAsync(new HashKVRequest { Revision = halfway });
+                    await hashes.SendAsync(new HashKVRequest { Revision = generator.Revision + 1 });
+                }
             }
-        }
 
-        ReportOutcomes(hashes);
-        Assert.True(hashes.Differences == 0, $"seed {seed}\n{history.Report}\n{hashes.Report}\n{other.Process.Log}");
-    }
+            return hashes;
+        });
 
     private static async Task StepAsync(Differential differential, RequestGenerator generator)
     {
         IMessage request = generator.Next();
         generator.Learn(request, await differential.SendAsync(request, generator));
+    }
+
+    /// <summary>
+    /// etcd 3.4 panics on a transaction whose operation fails after its check has let it pass. If all responses were
+    /// equal until then, new servers get the next seed.
+    /// </summary>
+    /// <param name="run">Gets a seed and two comparisons, and returns the one that must have no difference.</param>
+    private async Task CompareAsync(int defaultSeed, Func<int, Differential, Differential, Task<Differential>> run)
+    {
+        foreach (int seed in Enumerable.Range(SpecEnvironment.NextSeed(defaultSeed), PanicsMax))
+        {
+            output.WriteLine($"seed {seed}");
+            await using SingleServer etcd = await SingleServer.StartAsync(ServerKind.Etcd);
+            await using SingleServer other = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);
+            var history = new Differential(etcd.Channel, other.Channel);
+            Differential judged = await run(seed, history, new Differential(etcd.Channel, other.Channel));
+            if (!judged.HasLostReference)
+            {
+                ReportOutcomes(judged);
+                string reports = judged == history ? judged.Report : $"{history.Report}\n{judged.Report}";
+                Assert.True(judged.Differences == 0, $"seed {seed}\n{reports}\n{other.Process.Log}");
+                return;
+            }
+
+            await etcd.Process.WaitForExitAsync();
+            Assert.Contains("panic: ", etcd.Process.Log, StringComparison.Ordinal);
+        }
+
+        Assert.Fail($"etcd has panicked with {PanicsMax} seeds in a row");
     }
 
     private void ReportOutcomes(Differential differential)
