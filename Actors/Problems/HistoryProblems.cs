@@ -53,6 +53,12 @@ internal static class HistoryProblems
             + "the same snapshot on each before you start any")
     { Cause = $"A replaced disk is refused if it is from over 256 terms ago. {SeeRejoin}" };
 
+    public static Problem FormerDirectory() => new(
+        "this member has run on another data directory since this one; it waits for a leader and all other voters",
+        "Start the other members. If they elect no leader, start each member on the directory that it last ran on, "
+            + $"and then move one at a time. Rejoin only if that directory is gone. {Remedies.Rejoin}")
+    { Cause = "A volume was not mounted, or `--data-dir` was changed. The newer directory may be below the mount" };
+
     public static Problem RemovedByOne(object id) => new(
         $"member {id} reports that this member was removed, but the quorum still works",
         "If it was started with --force-new-cluster, it serves a second cluster: stop it, and start it without the "

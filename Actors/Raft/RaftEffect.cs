@@ -113,6 +113,9 @@ internal abstract record RaftEffect
     /// <summary>The recovery proceeds although a quorum has gone back to older copies.</summary>
     public sealed record RecoveryFromCopies : RaftEffect;
 
+    /// <summary>The recovery waits on a directory that the member has left for another one.</summary>
+    public sealed record FormerDirectoryWaits : RaftEffect;
+
     /// <summary>Stop the node; see <see cref="HistoryConflict"/>.</summary>
     public sealed record StopForConflict(MemberId Peer, bool IsForked) : RaftEffect
     {

@@ -83,9 +83,11 @@ active proctype cluster() {
         STEP(p == q && IS_MEMBER && MAY_ROLL_BACK && MAY_ACT && copied == 0 && IS_ALONE(p) && NEXT_GROUP(p) == GROUP(p), take_copy(p, 0))
         STEP(p == q && IS_MEMBER && COPIES == 1 && HAS(copied, p) && MAY_LOSE(p), roll_back(p))
 #ifdef MAY_REMOUNT
-        STEP(p == q && IS_MEMBER && copied == 0 && MAY_LOSE(p), unmount(p))
-#endif
+        STEP(p == q && IS_MEMBER && copied == (COPIES > 1 -> BIT(p) - 1 : 0) && MAY_LOSE(p), unmount(p))
+        STEP(p + q == 0 && COPIES > 1 && copied == FOUNDERS && stale == 0 && MAY_ACT, remount_all())
+#else
         STEP(p + q == 0 && COPIES > 1 && copied == FOUNDERS && MAY_ACT && (!MAY_LEARN || HAS(informed[0], VOTERS)), roll_back_all())
+#endif
 #if MAY_RETURN
         STEP(p + q == 0 && MAY_ACT && given_up == 0 && HAS(GROUP(VOTERS), VOTERS), give_up_addition())
         STEP(p + q == 0 && MAY_ACT && given_up != 0 && !mem[VOTERS].up, restart(0); restart(1))

@@ -58,6 +58,10 @@ inline exchange_all() {
         }
         if
         :: HAS(running, a) && !mem[a].up -> wipe(a, 1)
+#ifdef MAY_REMOUNT
+        /* One of two voters elects no leader, so the other is emptied if it is on a former directory. */
+        :: VOTERS == 2 && mem[a].up && disk[a].recovering && !mem[a].informed && IS_FORMER(a, 1 - a % 2) -> wipe(a, 1)
+#endif
         :: else
         fi
     }

@@ -66,7 +66,7 @@ inline take_copy(p, is_cold) {
 /* The member starts without its volume, which roll_back mounts again. */
 inline unmount(p) {
     copy_disk(copy[p % COPIES], disk[p]);
-    copied = BIT(p);
+    copied = copied | BIT(p);
     wipe(p, 1)
 }
 
@@ -76,6 +76,12 @@ inline roll_back(p) {
     copy_disk(disk[p], copy[p % COPIES]);
     lose(p);
     start(p)
+}
+
+/* Every member has started without its volume, and all get theirs back at once. That gives up no write. */
+inline remount_all() {
+    for (j : 0 .. VOTERS - 1) { roll_back(j); actions-- }
+    actions++; copied = 0
 }
 
 /* The operator gives up everything after the copies. */

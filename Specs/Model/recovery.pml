@@ -13,6 +13,10 @@ hidden int m, n;
 #define IS_COPY(m)  (HAS_DATA(m) && STARTS(disk[m].own) > 0)
 #endif
 
+/* Whether b has seen a run on another directory that came after a's, which did not begin its recovery empty. */
+#define IS_FORMER(a, b) (STARTS(disk[a].own) > 0 && CONTRADICTS(b, a) \
+    && DIRECTORY(disk[b].seen[a]) != DIRECTORY(disk[a].own))
+
 /* Clears sound unless the reports of p show the term and the committed entries of these voters. */
 inline check_reports(p, list) {
     set = (mem[p].lost | BIT(ID(p))) & list;
@@ -86,6 +90,11 @@ inline ask_status(p, q) {
         }
         best = 0;
         for (j : 0 .. IDS - 1) { best = (HAS(voters, j) && mem[p].ends[j] > best -> mem[p].ends[j] : best) }
+#if defined(MAY_REMOUNT) && !defined(REMOUNT_NEEDS_NO_LEADER)
+        for (j : 0 .. IDS - 1) {
+            sound = sound && (mem[q].role == LEADER || !HAS(mem[p].reported, j) || !IS_FORMER(p, j))
+        }
+#endif
 #if MAY_SWAP && !defined(RECOVERY_CHOOSES)
         /* With three voters, the other two are the ones that have reported. */
         m = (p + 1) % VOTERS; n = (p + 2) % VOTERS;

@@ -8,7 +8,8 @@ namespace ActorEtcd.Raft.Recovery;
 /// entries, in terms that it does not remember. Three rules keep the cluster safe, which <c>Specs/Model</c> checks:
 /// <list type="number">
 /// <item>It takes no part until the <see cref="RecoverySurvey"/> suffices. It is then in the latest term that it can have been in.
-/// It returns to this rule if a later report shows that a quorum has lost data, or that there are two histories.</item>
+/// It returns to this rule if a later report shows that a quorum has lost data, or that there are two histories.
+/// On a former directory it also needs a leader, so that members which all return to one cannot undo writes.</item>
 /// <item>From there on it follows leaders, and votes in later terms as if it had the most up-to-date log that a voter reported.
 /// A leader that it asks forgets what it acknowledged before.</item>
 /// <item>It is done when it has stored and applied the current leader's log up to the last index that the leader reported. That covers
@@ -56,7 +57,12 @@ internal static class LogRecovery
 
         var needsAllReports = recovery.Floor is null || s.Leader.IsNone;
         Request(s, recovery, needsAllReports ? PeersOf(s, recovery) : MustAskLeader(s, recovery) ? [s.Leader] : [], fx);
-        if (++recovery.Rounds >= RoundsBeforeWarning && int.IsPow2(recovery.Rounds) && ObstacleOf(s, recovery) is { } obstacle)
+        var isWarningDue = ++recovery.Rounds >= RoundsBeforeWarning && int.IsPow2(recovery.Rounds);
+        if (isWarningDue && recovery.Floor is null && Stamps.IsFormerDirectory(s))
+        {
+            fx.Add(new RaftEffect.FormerDirectoryWaits());
+        }
+        else if (isWarningDue && ObstacleOf(s, recovery) is { } obstacle)
         {
             fx.Add(new RaftEffect.RecoveryWaits(obstacle));
         }
@@ -130,7 +136,8 @@ internal static class LogRecovery
         }
 
         Request(s, recovery, [.. PeersOf(s, recovery).Except(asked)], fx);
-        if (recovery.Survey.Floor(RecoveryDetails.Of(s)) is { } floor)
+        var awaitsLeader = m.Status != RecoveryStatus.Leading && Stamps.IsFormerDirectory(s);
+        if (!awaitsLeader && recovery.Survey.Floor(RecoveryDetails.Of(s)) is { } floor)
         {
             if (recovery.Floor is null && recovery.Survey.IsQuorumLost)
             {

@@ -45,6 +45,9 @@ internal sealed partial class RaftActor
             case RaftEffect.RecoveryWaits e:
                 _log.Warning(CorruptionProblems.RecoveryWaits(e.For).Line);
                 break;
+            case RaftEffect.FormerDirectoryWaits:
+                _log.Warning(HistoryProblems.FormerDirectory().Line);
+                break;
             case RaftEffect.RecoveryFromCopies:
                 _log.Warning(HistoryProblems.FromCopies().Line);
                 break;

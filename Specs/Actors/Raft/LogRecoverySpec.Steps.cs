@@ -168,6 +168,24 @@ public sealed partial class LogRecoverySpec
         Assert.DoesNotContain(new RaftEffect.RecoveryFromCopies(), Surveyed(Recovering(3)).Effects);
     }
 
+    [Theory]
+    [InlineData(9, 5, true)]
+    [InlineData(1, 5, false)]
+    [InlineData(9, 0, false)]
+    public void Member_waits_for_a_leader_only_on_a_former_directory(ulong knownDirectory, uint starts, bool waits)
+    {
+        var table = IncarnationTable.New(1) with { Own = new(1, 0, starts, 50), Status = IncarnationStatus.Recovering };
+        var member = Recovering(new LogRecovered(2, MemberId.None, null, [.. Four[..2]], 2), table);
+        var stamp = new IncarnationStamp(new(2, 0, 1, 1), new(knownDirectory, Recoveries: 1, Starts: 1, Nonce: 1));
+
+        Report(Report(member, Second, reply => reply with { Stamp = stamp }), Third);
+
+        member.State.Recovery!.Rounds = 3;
+        Assert.Equal(waits, member.Do(LogRecovery.Ask).Effects.Contains(new RaftEffect.FormerDirectoryWaits()));
+        Assert.Equal(waits, member.State.Recovery.Floor is null);
+        Assert.NotNull(Report(member, Third, Leads).State.Recovery!.Floor);
+    }
+
     [Fact]
     public void Recovery_needs_the_last_index_of_the_current_leader()
     {

@@ -405,7 +405,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
                 world.Check(!IsFork || IsGivenUp, $"member {Id} keeps the log that it extended alone, and concludes that {e.Reason}");
                 world.Trace($"{Id} begins a recovery");
                 break;
-            case RaftEffect.StopForConflict:
+            case RaftEffect.StopForConflict or RaftEffect.FormerDirectoryWaits:
                 world.Check(HasLostLog, $"member {Id} has all its data but stops");
                 world.After(TimeSpan.Zero, number, () =>
                 {

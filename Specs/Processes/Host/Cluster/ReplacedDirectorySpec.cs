@@ -105,6 +105,59 @@ public sealed class ReplacedDirectorySpec
     }
 
     [Fact]
+    public async Task Members_that_all_get_their_former_volumes_back_wait_instead_of_losing_a_write()
+    {
+        await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await cluster.GuardAsync(async () =>
+        {
+            await using MemberProcess first = await UnmountAsync(cluster.Members[0]);
+            await using MemberProcess second = await UnmountAsync(cluster.Members[1]);
+            await using MemberProcess third = await UnmountAsync(cluster.Members[2]);
+            await PutAsync(first);
+
+            await SwapAllAsync([first, second, third], keptAs: "newer", putBack: "copy");
+
+            await LogsAsync(cluster.Members[0], "has run on another data directory since this one");
+            await LogsAsync(cluster.Members[1], "has run on another data directory since this one");
+            await SwapAllAsync(cluster.Members, keptAs: "copy", putBack: "newer");
+            await Task.WhenAll(cluster.Members.Select(static member => member.WaitUntilReadyAsync()));
+            await ClusterChecks.EveryMemberHasAsync(cluster, Acknowledged);
+        });
+
+        async Task<MemberProcess> UnmountAsync(MemberProcess member)
+        {
+            await RemembersAsync(member, peers: 2);
+            await member.TerminateAsync();
+            Directory.Move(member.Settings.DataDir, $"{member.Settings.DataDir}.copy");
+            var unmounted = MemberProcess.Of(
+                ServerKind.ActorEtcd, member.Settings with { ExtraArguments = ["--initial-cluster-state=existing"] });
+            try
+            {
+                await unmounted.StartAndWaitAsync();
+                await LogsAsync(unmounted, Recovered);
+                await OutdatesCopyAsync(member, cluster.Members);
+                return unmounted;
+            }
+            catch
+            {
+                await unmounted.DisposeAsync();
+                throw;
+            }
+        }
+
+        async Task SwapAllAsync(IEnumerable<MemberProcess> running, string keptAs, string putBack)
+        {
+            await Task.WhenAll(running.Select(static member => member.KillAsync()));
+            foreach (MemberProcess member in cluster.Members)
+            {
+                Directory.Move(member.Settings.DataDir, $"{member.Settings.DataDir}.{keptAs}");
+                Directory.Move($"{member.Settings.DataDir}.{putBack}", member.Settings.DataDir);
+                member.Start();
+            }
+        }
+    }
+
+    [Fact]
     public async Task Wiped_founder_of_a_grown_cluster_stops_and_does_not_start_alone_again()
     {
         await using GrowingCluster cluster = await GrowingCluster.StartAsync();
