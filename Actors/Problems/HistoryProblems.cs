@@ -55,8 +55,8 @@ internal static class HistoryProblems
 
     public static Problem FormerDirectory() => new(
         "this member has run on another data directory since this one; it waits for a leader and all other voters",
-        "Start the other members. If they elect no leader, start each member on the directory that it last ran on, "
-            + $"and then move one at a time. Rejoin only if that directory is gone. {Remedies.Rejoin}")
+        "Start the other members. If they elect no leader, start every member on its newer directory, even one that "
+            + $"does not log this. Rejoin only if no other member has changed its directory. {Remedies.Rejoin}")
     { Cause = "A volume was not mounted, or `--data-dir` was changed. The newer directory may be below the mount" };
 
     public static Problem RemovedByOne(object id) => new(
