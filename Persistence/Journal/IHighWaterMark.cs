@@ -9,7 +9,7 @@ internal interface IHighWaterMark
     /// <summary>Whether the directory is the member's. An application may use the same plug-ins with other directories.</summary>
     bool Covers(string directory);
 
-    /// <summary>The WAL was opened, rotated or closed, and is durable up to this position.</summary>
+    /// <summary>The WAL was opened, first written, rotated or closed, and is durable up to this position.</summary>
     void WalReached(WalPosition position);
 
     /// <summary>The newest WAL file is about to be shortened on purpose.</summary>

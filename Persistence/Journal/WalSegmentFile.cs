@@ -74,6 +74,7 @@ internal sealed partial class WalSegmentFile : IDisposable
     {
         FinishRewrite();
         _batch++;
+        var isFirstBatch = _nextRecord == 0;
         var records = 0;
         var isStart = true;
         var written = 0;
@@ -102,6 +103,12 @@ internal sealed partial class WalSegmentFile : IDisposable
         Flush(frames, isEnd: false);
         _file.CheckIsAt(Segment.Path);
         _options.Observer.Flushed(Stopwatch.GetElapsedTime(started), frames.Length, records);
+        if (isFirstBatch)
+        {
+            // Every WAL of this member reaches the mark of an empty one, even one from before a recovery.
+            RaiseHighWaterMark();
+        }
+
         Tell(_prepared is null && _space != WalSpace.Enough ? Shortage : WalSpace.Enough, "the next file is not preallocated");
     }
 

@@ -35,7 +35,7 @@ internal sealed record SalvageSource(string Member, string Wal)
     public bool HasOtherData => File.Exists(Path.Combine(Member, "snap", "db"))
         || (WasRecovering && Directory.EnumerateDirectories(Member).Any(IsQuarantine));
 
-    // After a crash in the first run, the mark counts the WAL's file but none of its records.
+    // After a crash before the first write, the mark counts the WAL's file but no record.
     private bool HadMoreWal => ReadMetadata()?.Mark?.Wal is { } mark
         && (mark.Records > 0 || mark.Files > WalFiles.Count());
 

@@ -7,7 +7,7 @@ using static ActorEtcd.Specs.Host.Member.Lifecycle.MemoryMember;
 
 namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
-/// <summary>The mark is only a lower bound: nothing that a member can legitimately leave behind falls short of it.</summary>
+/// <summary>Nothing that a member can itself leave behind falls short of the mark, unlike another WAL.</summary>
 public sealed class HighWaterMarkSpec
 {
     private const int NoSpace = 28;
@@ -33,6 +33,35 @@ public sealed class HighWaterMarkSpec
         };
         Assert.All(CrashesDuring(_files, () => Write(start, records: 7)), static crashed => Assert.Empty(Inspect(crashed).Fault));
         Assert.Equal(diskFillsUp, refused > 0);
+    }
+
+    /// <summary>The member has begun a new WAL while the volume of its former one was not mounted.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(7)]
+    public void Former_wal_is_refused_after_any_crash_once_the_new_one_has_acknowledged_an_entry(int formerRecords)
+    {
+        var volume = new MemoryFileSystem();
+        using MemberStart former = Start(volume, ExampleCluster.New);
+        Write(former, formerRecords);
+        using MemberStart start = Start(_files, ExampleCluster.New);
+
+        // The second entry is written only after the first has been acknowledged.
+        var crashes = CrashesDuring(_files, () => WriteLog(start, start.Entries))
+            .FindAll(static crashed => Inspect(crashed).CommitIndex > 1);
+
+        Assert.NotEmpty(crashes);
+        Assert.All(crashes, crashed =>
+        {
+            Array.ForEach(DataFiles.Wal(start.Directory), crashed.Delete);
+            foreach (string file in DataFiles.Wal(former.Directory))
+            {
+                DurableFiles.Replace(crashed, file, volume.ReadAll(file));
+            }
+
+            Assert.Equal(DirectoryCondition.Corrupt, Inspect(crashed).Condition);
+        });
     }
 
     [Fact]
