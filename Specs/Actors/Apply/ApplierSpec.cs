@@ -245,6 +245,18 @@ public sealed class ApplierSpec
         Assert.Equal(["a"], reopened.Applier.Leases.KeysOf(Lease).Select(k => k.ToString()));
     }
 
+    [Fact]
+    public void Attributes_of_a_member_that_is_not_in_the_list_add_it_nowhere()
+    {
+        var v2 = _store.Applier.V2.State;
+
+        var batch = _store.Apply(new MemberAttributesRequest(new MemberId(2), "gone", ["http://127.0.0.1:2379"]));
+
+        Assert.Equal(EtcdError.None, Assert.Single(batch.Outcomes).Error);
+        Assert.Null(_store.Applier.Members.Find(new MemberId(2)));
+        Assert.Same(v2, _store.Applier.V2.State);
+    }
+
     private static void Publish(AppliedStore store) => store.Applier.Publish(store.Index, AppliedStore.Term);
 
     private static void AssertSame(AppliedStore expected, AppliedStore actual, string what)

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using ActorEtcd.Apply;
+using ActorEtcd.Auth;
+using ActorEtcd.Backup;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Lease;
 using ActorEtcd.Log;
@@ -297,6 +299,71 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
         _applied.Storage.Retain(manifest.Store);
 
         Assert.Empty(_applied.Storage.Ids);
+    }
+
+    [Fact]
+    public void Checkpoint_after_a_replaced_state_has_the_terms_of_that_state()
+    {
+        CommitPuts(3);
+        var leader = new AppliedStore();
+        leader.Apply([.. Enumerable.Repeat(AppliedStore.Put("a", "3"), 5)]);
+        var terms = new TermHistory([new TermStart(1, 2, Nonce: 7), new TermStart(5, AppliedStore.Term, Nonce: 8)]);
+        _apply.Tell(new ReplaceState(leader.Applier, leader.Checkpoint() with { Terms = terms }), TestActor);
+        _checkpoint.ExpectMsg<CheckpointReplaced>();
+
+        _apply.Tell(CheckpointNow.Instance);
+
+        Assert.Equal<TermStart>(terms.Starts, _checkpoint.ExpectMsg<TakeCheckpoint>().Manifest.Terms!.Starts);
+    }
+
+    [Fact]
+    public void Check_of_leases_is_refused_if_any_has_a_key_that_the_user_may_not_use()
+    {
+        var (own, foreign) = (new LeaseId(8), new LeaseId(9));
+        Commit(
+            new LeaseGrantRequest(own, 60),
+            new LeaseGrantRequest(foreign, 60),
+            AppliedStore.Put("own", "1", own.Value),
+            AppliedStore.Put("foreign", "1", foreign.Value),
+            new AuthRequest.RoleAdd("r"),
+            new AuthRequest.RoleGrantPermission("r", new Permission(PermissionType.Read, "own", default)),
+            new AuthRequest.UserAdd("u", "", HasNoPassword: true),
+            new AuthRequest.UserGrantRole("u", "r"),
+            new AuthRequest.UserAdd("root", "", HasNoPassword: true),
+            new AuthRequest.UserGrantRole("root", "root"),
+            new AuthRequest.Enable());
+        _raft.ExpectMsg<AppliedTo>();
+
+        Assert.Equal(EtcdError.None, Check([own], isWrite: false));
+        Assert.Equal(EtcdError.PermissionDenied, Check([own], isWrite: true));
+        Assert.Equal(EtcdError.PermissionDenied, Check([own, foreign], isWrite: false));
+
+        EtcdError Check(ImmutableArray<LeaseId> leases, bool isWrite)
+        {
+            var reply = new Pending<EtcdError>();
+            _apply.Tell(new CheckLeaseKeys(leases, new AuthInfo("u", _replicated.Auth.Revision), isWrite, reply));
+            return ResultOf(reply);
+        }
+    }
+
+    [Fact]
+    public void Applied_entries_reach_the_backup_feed_and_only_those_that_change_something_as_writes()
+    {
+        var (store, feed, nobody) = (new AppliedStore(), new BackupFeed(TimeProvider.System, 8192), ActorRefs.Nobody);
+        var apply = Sys.ActorOf(ApplyActor.Props(
+            store.Applier,
+            store.Checkpoint(),
+            new ApplyListeners(nobody, nobody, nobody, nobody),
+            new ViewSource(store.Store.View),
+            new ReplicatedSource(store.Applier.Members, store.Applier.Alarms, 0),
+            new ApplySettings(SnapshotCount) { BackupFeed = feed }));
+
+        ImmutableArray<LogEntry> entries = [Entry(1, AppliedStore.Put("a", "1")), Entry(2, AppliedStore.Delete("b"))];
+        apply.Tell(new ApplyCommitted(entries, 2), _raft);
+        _raft.ExpectMsg<AppliedTo>();
+
+        Assert.Equal(BackupPositions.Of(store.Applier, 2, AppliedStore.Term), feed.Last.Position);
+        Assert.Equal(1, feed.LastWrite.Index);
     }
 
     private static T ResultOf<T>(Pending<T> pending)

@@ -65,6 +65,22 @@ public sealed class ApplyPauseSpec : LongTimeoutTestKit
         Assert.True(await done.Completion.AsTask().WaitAsync(TimeSpan.FromSeconds(60)));
     }
 
+    [Fact]
+    public void Compaction_of_a_busy_member_keeps_pace_with_its_writes()
+    {
+        const int Writes = 200;
+        var paused = CompactedOnceIdle();
+        var put = CommandCodec.Encode(1, AppliedStore.Put("a", "v"));
+        var entries = Enumerable.Range(Versions + 2, Writes)
+            .Select(index => new LogEntry(index, AppliedStore.Term, EntryKind.Command, put));
+        _apply.Tell(new ApplyCommitted([.. entries], Versions + 1 + Writes), TestActor);
+        ExpectMsg<AppliedTo>();
+
+        ((TestScheduler)Sys.Scheduler).Advance(MaintenancePace.Pause);
+
+        Assert.InRange(CompactedOnceIdle() - paused, Writes, Versions);
+    }
+
     private long CompactedOnceIdle()
     {
         // Without pauses, this many turns of the mailbox would finish the compaction.

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Messages;
 using ActorEtcd.Requests;
@@ -28,6 +29,45 @@ public sealed class ReadAdmissionSpec : LongTimeoutTestKit
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
             () => edge.Node.RangeAsync(All with { Revision = before }, default, Gone).AsTask());
+    }
+
+    [Fact]
+    public async Task Read_of_the_newest_revision_is_not_charged_for_deleted_keys()
+    {
+        var (edge, caller) = (NodeWith(ManyKeys, keyLength: 8), new Charged());
+        edge.Store.Apply(new DeleteRangeRequest("a", "b"));
+        edge.CatchUp();
+
+        await edge.Node.RangeAsync(All, default, caller);
+
+        Assert.Empty(caller.Expected);
+    }
+
+    [Fact]
+    public async Task Count_of_many_keys_waits_for_its_turn_only_at_a_given_revision()
+    {
+        var node = NodeWith(ManyKeys, keyLength: 8).Node;
+        var count = All with { CountOnly = true };
+
+        Assert.Equal(ManyKeys, (await node.RangeAsync(count, default, Gone)).Count);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => node.RangeAsync(count with { Revision = node.View.Revision - 1 }, default, Gone).AsTask());
+    }
+
+    [Fact]
+    public async Task Read_of_many_keys_without_permission_is_refused_before_a_wait_could_reveal_them()
+    {
+        var edge = NodeWith(ManyKeys, keyLength: 8);
+        edge.Store.Apply(
+            new AuthRequest.UserAdd("u", "", HasNoPassword: true),
+            new AuthRequest.UserAdd("root", "", HasNoPassword: true),
+            new AuthRequest.UserGrantRole("root", "root"),
+            new AuthRequest.Enable());
+        edge.CatchUp();
+
+        var read = edge.Node.RangeAsync(All, new Credentials(null, "u"), Gone).AsTask();
+
+        Assert.Equal(EtcdError.PermissionDenied, (await Assert.ThrowsAsync<EtcdException>(() => read)).Error);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorEtcd.Lease;
 using ActorEtcd.Messages;
 using Xunit;
@@ -93,6 +94,23 @@ public sealed partial class LeaseActorSpec
     }
 
     [Fact]
+    public void Renewals_that_time_out_while_a_checkpoint_is_not_cleared_do_not_pile_up()
+    {
+        Promote(ttl: 60);
+        Tell(new LeasesChanged([new LeaseChange.Checkpointed(Id, 40)]));
+        var first = WaitingRenewal();
+        Pass(RequestTimeout);
+
+        WaitingRenewal();
+
+        Until(() =>
+        {
+            GC.Collect();
+            return !first.IsAlive;
+        });
+    }
+
+    [Fact]
     public void Checkpoint_that_is_shorter_than_the_remaining_time_is_cleared()
     {
         Promote(ttl: 60);
@@ -131,6 +149,16 @@ public sealed partial class LeaseActorSpec
 
         var request = (LeaseCheckpointRequest)CommandCodec.Decode(ExpectCheckpoint(4).Payload).Command;
         Assert.Equal(42, request.KnownIndex);
+    }
+
+    // Inlined, it could leave the reply on the caller's stack.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference WaitingRenewal()
+    {
+        Renew();
+        PassBarrier();
+        Assert.False(_lastReply.IsCompleted);
+        return new WeakReference(_lastReply);
     }
 
     private PendingCommand ExpectCheckpoint(long remaining)

@@ -11,7 +11,7 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Requests;
 
-public sealed class RequestBatcherActorSpec : LongTimeoutTestKit
+public sealed partial class RequestBatcherActorSpec : LongTimeoutTestKit
 {
     private static readonly MemberId Leader = new(1);
     private static readonly MemberId Next = new(2);

@@ -140,6 +140,35 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
     }
 
     [Fact]
+    public void Large_response_comes_whole_to_a_watcher_that_has_not_asked_for_fragments()
+    {
+        Open(_sink).Tell(Watch("a", "b", start: 2));
+        var value = new string('v', FragmentBytes);
+        Apply(new TxnRequest([], [AppliedStore.Put("a1", value), AppliedStore.Put("a2", value)], []));
+
+        var response = _sink.WaitFor(u => !u.Events.IsEmpty, "the events");
+
+        Assert.Equal((2, false), (response.Events.Length, response.Fragment));
+    }
+
+    [Fact]
+    public void Stream_that_ends_leaves_the_others_running()
+    {
+        Open(_sink).Tell(Watch("a", start: 2));
+        var ending = Open(new RecordingSink());
+        Watch(ending);
+        ending.Tell(PoisonPill.Instance);
+        ExpectTerminated(ending);
+
+        // Twice, because the hub queues the notice of the end behind the rest of its mailbox.
+        Open(new RecordingSink());
+        Open(new RecordingSink());
+        Put("a");
+
+        _sink.WaitFor(u => !u.Events.IsEmpty, "the event");
+    }
+
+    [Fact]
     public void Progress_of_a_stream_without_watchers_is_the_newest_revision()
     {
         Put("a");

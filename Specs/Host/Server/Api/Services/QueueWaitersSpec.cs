@@ -3,6 +3,7 @@ using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Actors.Client;
 using ActorEtcd.Specs.Support;
@@ -67,6 +68,23 @@ public sealed class QueueWaitersSpec : NodeSpecBase
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => AcquireAsync(lease: 0, Gone));
 
         Assert.Empty(await ContentAsync(_node));
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task First_call_that_gives_up_among_older_members_keeps_its_key_only_with_a_lease_of_its_client(
+        bool hasOne, int keys)
+    {
+        var older = FeatureTable.Current with { Supported = FeatureTable.RepeatedLockLevel - 1 };
+        var levels = new FeatureLevels(older, FeatureTable.BaseLevel, static _ => { });
+        Settings = Settings with { Peers = new PeerBook(MemberTable.Of(7, [])) { Levels = levels } };
+        var (holder, lease) = await HeldAsync();
+        await holder.ResignAsync(CancellationToken.None);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => AcquireAsync(hasOne ? lease : 0, Gone));
+
+        Assert.Equal(keys, (await ContentAsync(_node)).Length);
     }
 
     [Theory]
