@@ -55,6 +55,27 @@ public sealed class CheckpointTransferSpec
     }
 
     [Fact]
+    public void Leader_backs_off_although_the_follower_repeats_an_acknowledgement()
+    {
+        var (leader, offered) = Offering();
+        var delays = Enumerable.Range(0, 4).Select(_ => MillisecondsUntilOffer(Fail(leader, offered).Accept(Third, 0)));
+        Assert.Equal([100, 200, 400, 800], delays);
+    }
+
+    [Fact]
+    public void Leader_backs_off_from_the_start_once_the_follower_has_been_away()
+    {
+        var (leader, offered) = Offering();
+        for (var failure = 0; failure < 4; failure++)
+        {
+            MillisecondsUntilOffer(Fail(leader, offered));
+        }
+
+        MillisecondsUntilOffer(Fail(leader, offered).After(1000).Accept(Second, offered).Do(RaftCore.HeartbeatTimeout));
+        Assert.Equal(100, MillisecondsUntilOffer(Fail(leader, offered)));
+    }
+
+    [Fact]
     public void Leader_keeps_the_entries_for_a_fetching_follower_that_asks_to_recover_its_log()
     {
         var (leader, offered) = Offering();
@@ -158,6 +179,30 @@ public sealed class CheckpointTransferSpec
 
         follower.Flush().Do(static (s, fx) => RaftCore.CheckpointInstalled(s, 50, 2, fx));
         Assert.Single(follower.Effects.OfType<RaftEffect.EndFetch>());
+    }
+
+    [Fact]
+    public void Follower_whose_fetch_fails_tells_the_leader()
+    {
+        var (follower, begun) = Fetching();
+        follower.Do((s, fx) => RaftCore.CheckpointFetchFailed(s, begun, fx));
+        Assert.Equal(
+            new PeerMessage.InstallSnapshotReply(Me, Second, 3, Installed: false, begun.Index),
+            follower.SentOne<PeerMessage.InstallSnapshotReply>());
+    }
+
+    [Fact]
+    public void Write_of_entries_that_a_checkpoint_has_replaced_makes_no_later_entry_durable()
+    {
+        var follower = new CoreMember().Receive(Append(1, 0, 0, 0, Entry(1, 1), Entry(2, 1), Entry(3, 1)));
+        var (replaced, manifest) = (follower.State.Persist.Requested, Manifest(2, 2));
+        follower.Receive(new PeerMessage.InstallSnapshot(Second, Me, 3, manifest));
+        follower.Do((s, fx) => RaftCore.CheckpointFetched(s, manifest, fx));
+        follower.Do(static (s, fx) => RaftCore.CheckpointInstalled(s, 2, 2, fx));
+        follower.Receive(Append(3, 2, 2, 2, Entry(3, 3)));
+
+        Assert.Equal(2, follower.Do((s, fx) => RaftCore.Persisted(s, replaced, fx)).State.Log.DurableIndex);
+        Assert.Equal(3, follower.Flush().State.Log.DurableIndex);
     }
 
     private static (CoreMember Follower, CheckpointManifest Begun) Fetching()

@@ -49,6 +49,20 @@ public sealed class ForwardedBatchesSpec
     }
 
     [Fact]
+    public void Run_with_many_batches_does_not_displace_an_earlier_one()
+    {
+        var batches = new ForwardedBatches();
+        Assert.True(batches.TryTake(Second, origin: 10, sequence: 1, out _));
+        for (var sequence = 1; sequence <= ForwardedBatches.LaunchesKept; sequence++)
+        {
+            Assert.True(batches.TryTake(Second, origin: 11, sequence, out _));
+        }
+
+        Assert.True(batches.TryTake(Second, origin: 12, sequence: 1, out _));
+        Assert.False(batches.TryTake(Second, origin: 10, sequence: 1, out _));
+    }
+
+    [Fact]
     public void Run_that_was_not_heard_of_for_many_later_ones_is_forgotten()
     {
         var batches = new ForwardedBatches();

@@ -196,6 +196,21 @@ public sealed class HealthSpec
         Assert.Equal(Outage.None, outage.Current);
     }
 
+    [Fact]
+    public void Leader_that_is_deposed_after_a_long_term_keeps_its_clients_during_the_election()
+    {
+        var member = new CoreMember(voters: 2).LeadOpenly();
+        for (var beat = 0; beat < 10; beat++)
+        {
+            RaftCore.PeerResponded(member.After(500).State, Second);
+            RaftCore.CheckHealth(member.Accept(Second, 1).Do(RaftCore.HeartbeatTimeout).State);
+        }
+
+        member.Receive(new PeerMessage.RequestVote(Second, Me, 2, 1, 1, Transfer: true));
+        RaftCore.CheckHealth(member.State);
+        Assert.Equal((RaftRole.Follower, Outage.None), (member.State.Role, member.State.Health.Outage.Suspected));
+    }
+
     private static bool BeatMoves(CoreMember member) => member
         .Receive(new PeerMessage.HeartbeatReply(Second, Me, member.State.Term, 0, 0, member.State.Now.Ticks, Preferred))
         .After(100).Do(RaftCore.HeartbeatTimeout).Effects.OfType<RaftEffect.LeaderMoving>().Any();

@@ -262,6 +262,21 @@ public sealed class IncarnationSpec
         Assert.True(Grants());
     }
 
+    [Fact]
+    public void Peer_on_a_directory_of_release_0_1_is_told_that_its_first_run_is_accepted()
+    {
+        var first = IncarnationTable.New(directoryId: 0).Own;
+        var member = Start(WithData).Receive(Probe(Second, first, Own));
+        Assert.Equal(first, Stamps.Stamp(member.State, member.SentOne<PeerMessage.Probe>()).Stamp!.Receiver);
+    }
+
+    [Fact]
+    public void Member_that_stops_for_a_follower_does_not_blame_a_leader()
+    {
+        var member = Start(WithData).Receive(Probe(Second, Peer, Own with { DirectoryId = 9 }));
+        Assert.False(Assert.Single(member.Effects.OfType<RaftEffect.StopForConflict>()).Leads);
+    }
+
     private static LogRecovered LedBy(uint nonce) =>
         WithData with { Entries = [new LogEntry(1, 2, EntryKind.NoOp, TermHistory.Encode(nonce)), Entry(2, 2)] };
 

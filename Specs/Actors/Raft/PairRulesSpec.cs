@@ -37,6 +37,14 @@ public sealed class PairRulesSpec
     }
 
     [Fact]
+    public void Read_that_waits_for_the_lost_peer_completes_with_the_claim_although_nothing_commits()
+    {
+        var member = LeaderThatRead(OpenAt(1)).LosePeer().Do(static (s, fx) => RaftCore.ReadIndex(s, 5, fx));
+
+        Assert.Contains(new RaftEffect.CompleteRead(5, 1), member.Succeed().Core.Effects);
+    }
+
+    [Fact]
     public void Follower_without_its_leader_claims_before_it_raises_its_term()
     {
         var member = FollowerThatRead(OpenAt(1)).LosePeer();

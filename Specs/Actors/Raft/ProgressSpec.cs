@@ -34,4 +34,12 @@ public sealed class ProgressSpec
         _progress.CheckpointFailed();
         Assert.Equal((ProgressState.Probe, 6, true, 0), Position);
     }
+
+    [Fact]
+    public void Acknowledgement_of_an_earlier_append_leaves_the_later_ones_in_flight()
+    {
+        _progress.Sent(lastIndex: 12, bytes: 30);
+        _progress.Accepted(9);
+        Assert.Equal((ProgressState.Replicate, 13, false, 30), Position);
+    }
 }

@@ -396,6 +396,19 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
         }
     }
 
+    [Fact]
+    public void Peer_of_a_pair_is_heard_from_its_message_until_it_is_down()
+    {
+        var raft = Start(group: RaftConfiguration.OfVoters(Me, Second));
+        raft.Tell(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0));
+        Settle(raft);
+        Assert.True(_status.Pair.HearsPeer);
+
+        raft.Tell(new PeerDown(Second));
+        Settle(raft);
+        Assert.False(_status.Pair.HearsPeer);
+    }
+
     private static Propose Proposal(params string[] payloads) =>
         new([.. payloads.Select(text => (ReadOnlyMemory<byte>)System.Text.Encoding.UTF8.GetBytes(text))]);
 
@@ -411,12 +424,15 @@ public sealed class RaftActorSpec : LongTimeoutTestKit
     }
 
     private IActorRef Start(
-        LogRecovered? recovered = null, MemberId removed = default, IIncarnationStore? incarnations = null)
+        LogRecovered? recovered = null,
+        MemberId removed = default,
+        IIncarnationStore? incarnations = null,
+        RaftConfiguration? group = null)
     {
         var settings = new RaftSettings
         {
             Id = Me,
-            InitialConfiguration = RaftConfiguration.OfVoters(Me, Second, Third),
+            InitialConfiguration = group ?? RaftConfiguration.OfVoters(Me, Second, Third),
             RandomSeed = 3,
             Checkpoints = _checkpoints,
             Incarnations = incarnations,

@@ -42,6 +42,25 @@ public sealed class ServingVerdictSpec
     }
 
     [Fact]
+    public void Member_with_a_full_log_sends_deletes_elsewhere_and_serves_reads()
+    {
+        var member = ServingTrackers.Serving();
+        member.Space.IsLogFull = true;
+        Assert.Equal(new(ServingAction.GoElsewhere, Outage.FullDisk), member.Verdict(RequestClass.Write));
+        Assert.True(member.Verdict(RequestClass.Read).Serves);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void Clients_have_nowhere_else_to_go_only_at_a_sole_voter(int voters, bool isAlone)
+    {
+        var member = new ServingTracker();
+        member.Observe(new CoreMember(voters).State);
+        Assert.Equal((isAlone, !isAlone), (member.IsAlone, member.MayOthersServe));
+    }
+
+    [Fact]
     public void Member_that_was_removed_serves_only_its_own_data()
     {
         var member = ServingTrackers.Serving();

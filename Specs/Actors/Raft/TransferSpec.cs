@@ -98,6 +98,23 @@ public sealed class TransferSpec
     }
 
     [Fact]
+    public void Transfer_that_is_asked_for_again_keeps_its_deadline()
+    {
+        var member = new CoreMember().LeadOpenly().Do((s, fx) => RaftCore.TransferLeadership(s, Third, fx));
+        member.After(900).Do((s, fx) => RaftCore.TransferLeadership(s, Third, fx));
+        Beat(member);
+        Assert.Single(member.Effects.OfType<RaftEffect.TransferFailed>());
+    }
+
+    [Fact]
+    public void Transfer_to_any_member_fails_at_once_if_only_a_learner_responds()
+    {
+        var member = new CoreMember().LeadOpenly().WithLearner().After(1000).Accept(CoreMember.Fourth, 1);
+        member.Do((s, fx) => RaftCore.TransferLeadership(s, MemberId.None, fx));
+        Assert.Equal(new RaftEffect.TransferFailed("no other voter responds"), Assert.Single(member.Effects));
+    }
+
+    [Fact]
     public void Best_target_is_the_voter_that_lags_least()
     {
         var member = new CoreMember().LeadOpenly();

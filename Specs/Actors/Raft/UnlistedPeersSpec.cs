@@ -102,6 +102,14 @@ public sealed class UnlistedPeersSpec
         Assert.Contains(new RaftEffect.UnlistedPeerIgnored(Added) { Leads = true }, member.Receive(append).Effects);
     }
 
+    [Fact]
+    public void Learner_stops_for_an_unlisted_leader_that_contradicts_its_log()
+    {
+        var member = Start().Do(static (s, fx) => RaftCore.ConfigurationApplied(s, new([Second, Third], [Me]), fx));
+        member.Receive(Append(12, 2, 7, 2) with { From = Added, Stamp = new(Peer, Own) });
+        Assert.Contains(new RaftEffect.StopForConflict(Added, IsForked: false) { Leads = true }, member.Effects);
+    }
+
     private static void AssertIgnored(CoreMember member)
     {
         Assert.Contains(new RaftEffect.UnlistedPeerIgnored(Added), member.Effects);

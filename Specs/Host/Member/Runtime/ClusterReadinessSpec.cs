@@ -113,6 +113,7 @@ public sealed class ClusterReadinessSpec
     [InlineData("RRDLL", 0, "m3 does not respond; repair or remove the voters that stay unready")]
     [InlineData("RRRL", 1, "m4 has a slow disk")]
     [InlineData("RRRL", 4, null)]
+    [InlineData("LRRRL", 4, null)]
     public void Learner_is_promoted_unless_it_would_weaken_the_quorum(string cluster, int slowLast, string? obstacle)
     {
         var reports = ReportsOf(cluster)
@@ -133,6 +134,14 @@ public sealed class ClusterReadinessSpec
     [Fact]
     public void Voter_added_during_the_survey_does_not_count()
         => Assert.Equal(StopOutcome.Unsafe, ClusterReadiness.Of(TableOf("RRRR"), ReportsOf("RRR")).Judge("m1").Outcome);
+
+    [Fact]
+    public void Missing_connection_to_a_voter_added_during_the_survey_is_no_problem_of_the_others()
+    {
+        var reports = ReportsOf("RRRR").Select(static report => report with { Peers = [1, 2, 3, 4] });
+
+        Assert.Equal(StopOutcome.Safe, ClusterReadiness.Of(TableOf("RRRRR"), reports).Judge("m1").Outcome);
+    }
 
     [Theory]
     [InlineData("")]
