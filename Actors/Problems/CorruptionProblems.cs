@@ -8,7 +8,7 @@ internal static class CorruptionProblems
     private const string WaitForRecovery = "Wait for `this member votes again`";
 
     private const string UseLastWal =
-        "Start the member with the --wal-dir of its last run, or without one if it had none";
+        "Start the member with the --wal-dir of its last run, or without one if it had none, and the same volumes";
 
     public static Problem NoQuorum(DataPaths paths, string fault, bool mayLackWal) => Unrecoverable(
         paths, fault, mayLackWal, $"start the other members and try again: {NoQuorumPhrase}. Otherwise",

@@ -55,8 +55,9 @@ internal static class HistoryProblems
 
     public static Problem FormerDirectory() => new(
         "this member has run on another data directory since this one; it waits for a leader and all other voters",
-        "Start the other members. If they elect no leader, start every member on its newer directory, even one that "
-            + $"does not log this. Rejoin only if no other member has changed its directory. {Remedies.Rejoin}")
+        "Start the other members, or remove those that are gone for good. If they elect no leader, start every member "
+            + "on its newer directory, even one that does not log this, and empty none. If those directories are gone, "
+            + Remedies.Recover)
     { Cause = "A volume was not mounted, or `--data-dir` was changed. The newer directory may be below the mount" };
 
     public static Problem RemovedByOne(object id) => new(
@@ -70,10 +71,11 @@ internal static class HistoryProblems
             + "recovered its log",
         "Read that peer's log");
 
-    public static Problem FromCopies() => Problem.Brief(
+    public static Problem FromCopies() => new(
         "most voters run on older copies of their data directories; the cluster continues from the newest, without "
             + "the writes after it",
-        "Do nothing, if that was intended");
+        "If that was not intended, stop all members at once, and start them on their newer directories. Keep these "
+            + "copies, which may have writes of their own by now");
 
     public static Problem SecondProcess(object id, string reason)
         => Problem.Brief($"rejected a second process that runs as remote peer {id}: {reason}", "Stop the copy") with

@@ -32,8 +32,8 @@ internal static class PairProblems
 
     public static Problem Outdated(string peer) => new(
         $"this member's log is older than the arbiter's record, so it needs {peer}",
-        "Start or reconnect the other member. If both data directories were put back to copies, use "
-            + "`actor-etcd recover`");
+        "Start or reconnect the other member. If a volume was remounted or `--data-dir` was changed, start both on "
+            + "their newer directories. If only older copies are left, use `actor-etcd recover`");
 
     public static Problem NoLeader(string peer)
         => Problem.Brief($"this member has no leader, and waits for {peer}", "Start or reconnect the other member");

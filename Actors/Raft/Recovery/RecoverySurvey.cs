@@ -35,6 +35,8 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     /// <summary>Whether this member and the peers that have lost data too are a quorum.</summary>
     public bool IsQuorumLost => Group.IsQuorum(HasLostData);
 
+    public bool HasLeader => _reports.Values.Any(static report => report.Status == RecoveryStatus.Leading);
+
     /// <summary>
     /// Two voters whose logs conflict, each by any member list. This member's vote would choose the history, which only the operator may do.
     /// </summary>

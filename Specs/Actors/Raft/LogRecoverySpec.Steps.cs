@@ -168,6 +168,18 @@ public sealed partial class LogRecoverySpec
         Assert.DoesNotContain(new RaftEffect.RecoveryFromCopies(), Surveyed(Recovering(3)).Effects);
     }
 
+    [Fact]
+    public void Recovery_of_a_quorum_from_a_leader_that_has_kept_its_log_announces_no_loss()
+    {
+        var table = IncarnationTable.New(1) with { Own = new(1, 0, 5, 50), Status = IncarnationStatus.Recovering };
+        var member = Recovering(new LogRecovered(2, MemberId.None, null, [.. Four[..2]], 2), table);
+        var details = Details with { InformedPeers = [Me] };
+        Report(member, Second, reply => reply with { Status = RecoveryStatus.LogLost, Details = details });
+
+        Assert.DoesNotContain(new RaftEffect.RecoveryFromCopies(), Report(member, Third, Leads).Effects);
+        Assert.NotNull(member.State.Recovery!.Floor);
+    }
+
     [Theory]
     [InlineData(9, 5, true)]
     [InlineData(1, 5, false)]
