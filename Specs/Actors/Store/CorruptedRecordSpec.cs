@@ -87,6 +87,21 @@ public sealed class CorruptedRecordSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Txn_that_is_taken_back_leaves_no_trace_in_the_manifest()
+    {
+        var store = new MvccStore(_storage, new AllLeases(), Small);
+        store.Put(new PutRequest("corrupt", new byte[1000]));
+        store.Put(new PutRequest("in the next segment", new byte[1000]));
+        var before = store.Capture().Segments.ToArray();
+        var txn = new TxnRequest([], [new PutRequest("new", "v"), new RangeRequest { Key = "corrupt" }], []);
+        _storage.RotLastRecords();
+
+        Assert.Throws<SegmentCorruptedException>(() => store.Txn(txn));
+
+        Assert.Equal(before, store.Capture().Segments.ToArray());
+    }
+
+    [Fact]
     public void Revisions_of_a_source_that_hit_a_corrupt_record_change_nothing_and_are_appended_after_the_repair()
     {
         var source = new MvccStore(new MemorySegmentStorage(), new AllLeases(), Small);

@@ -79,6 +79,21 @@ public sealed class DefragmentSpec
     }
 
     [Fact]
+    public void Defragmentation_counts_the_space_that_it_takes_and_frees()
+    {
+        Put("a", "0");
+        Put("a", "1");
+        _store.Compact(_store.Revision);
+        Finish(static store => store.CompactSlice(SliceItems));
+        var before = Assert.Single(_store.Segments).Length;
+
+        Defragment();
+
+        var after = Assert.Single(_store.Segments).Length;
+        Assert.Equal((after, before - after), (_store.RewrittenBytes, _store.ReclaimedBytes));
+    }
+
+    [Fact]
     public void Defragmentation_ends_while_writes_make_garbage_all_the_time()
     {
         Put("a", "0");

@@ -107,6 +107,55 @@ public class KeyIndexSpec
     }
 
     [Fact]
+    public void Old_view_reads_as_before_when_an_unchanged_leaf_takes_in_its_neighbour()
+    {
+        const int Last = TreeNode.Width * 3 / 2;
+        var store = new MvccStore(new MemorySegmentStorage(), new AllLeases(), Large);
+        for (var key = 0; key <= Last; key++)
+        {
+            store.Put(new PutRequest(Name(key), "v"));
+        }
+
+        Forget(from: 0, to: TreeNode.Width * 2 / 3);
+        var view = store.Publish(1, 1).View;
+        var content = ContentOf(view);
+
+        Forget(from: TreeNode.Width, to: Last);
+
+        Assert.Equal(content, ContentOf(view));
+
+        void Forget(int from, int to)
+        {
+            store.DeleteRange(new DeleteRangeRequest(Name(from), Name(to)));
+            store.Put(new PutRequest(Name(Last), "v"));
+            store.Compact(store.Revision);
+            store.CompactSlice(int.MaxValue);
+        }
+    }
+
+    [Fact]
+    public void Inner_node_that_has_taken_in_its_neighbour_finds_the_child_of_each_key()
+    {
+        var node = NodeOf("", "a1", "a2");
+
+        node.TakeAll(NodeOf("", "c1", "c2"), "b"u8.ToArray());
+
+        Bytes[] keys = ["a", "a1", "a3", "b", "c1", "d"];
+        Assert.Equal([0, 1, 2, 3, 4, 5], keys.Select(key => node.ChildIndex(key.Span)));
+
+        static InnerNode NodeOf(params Bytes[] bounds)
+        {
+            var inner = new InnerNode(epoch: 1);
+            foreach (var bound in bounds)
+            {
+                inner.Insert(inner.Count, bound.Span.ToArray(), new LeafNode(epoch: 1, new RevisionList()));
+            }
+
+            return inner;
+        }
+    }
+
+    [Fact]
     public void Leaf_whose_keys_come_and_go_drops_their_changes()
     {
         var leaf = new LeafNode(epoch: 1, new RevisionList());

@@ -160,6 +160,18 @@ public class TxnSpec
     }
 
     [Fact]
+    public void Request_needs_a_quorum_unless_it_only_reads_serializably()
+    {
+        var (stale, put) = (Range("a") with { Serializable = true }, Put("a", "1", apply: false));
+        static TxnRequest Of(params RequestOp[] operations) => new([], [.. operations], []);
+
+        Assert.All<RequestOp>([stale, Of(stale)], static request => Assert.False(TxnReads.NeedsQuorum(request)));
+        Assert.All<RequestOp>(
+            [Range("a"), put, Of(), Of(stale, Range("a")), Of(stale, put)],
+            static request => Assert.True(TxnReads.NeedsQuorum(request)));
+    }
+
+    [Fact]
     public void Keys_of_a_lease_go_in_one_revision_in_order()
     {
         Put("a", "");

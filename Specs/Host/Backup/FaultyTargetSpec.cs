@@ -63,6 +63,27 @@ public sealed class FaultyTargetSpec(ITestOutputHelper output)
         Assert.Equal(gap, broken.Problem);
     }
 
+    [Fact]
+    public async Task Successor_makes_the_base_after_a_gap_at_once_however_often_its_predecessor_has_tried()
+    {
+        var rig = new BackupRig { FeedBytes = 16 * 1024 }.Start(2);
+        await rig.RunAsync(puts: 5);
+        rig.Target.IsDown = true;
+        await rig.RunAsync(3, Seconds, puts: 200);
+        rig.Target.IsDown = false;
+        rig.Target.Before = static (_, name) => name.EndsWith(ObjectNames.BaseSuffix, StringComparison.Ordinal)
+            ? throw MemoryTarget.Failure()
+            : Task.CompletedTask;
+        await rig.RunAsync(8, Seconds);
+        await rig.Leader.StopAsync(isGraceful: false);
+        rig.Target.Before = null;
+
+        rig.Elect(1);
+        await rig.RunAsync(1);
+
+        await rig.AssertRestorableAsync();
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

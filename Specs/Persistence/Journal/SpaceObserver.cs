@@ -12,6 +12,8 @@ internal sealed class SpaceObserver : IWalObserver
 
     public WalSpace Last { get; private set; }
 
+    public int Changes { get; private set; }
+
     public void Flushed(TimeSpan duration, long bytes, int records)
     {
     }
@@ -22,7 +24,7 @@ internal sealed class SpaceObserver : IWalObserver
 
     public void SpaceChanged(WalSpace space, string reason)
     {
-        Last = space;
+        (Last, Changes) = (space, Changes + 1);
         if (space == WalSpace.None)
         {
             _none.TrySetResult();

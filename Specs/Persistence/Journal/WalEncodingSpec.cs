@@ -77,7 +77,7 @@ public sealed class WalEncodingSpec : LongTimeoutTestKit
     private static string FieldsOf(IPersistentRepresentation one)
         => $"{one.PersistenceId}|{one.SequenceNr}|{one.Manifest}|{one.WriterGuid}|{one.Timestamp}";
 
-    private static Task Append(WalWriter wal, WalEventCodec codec, IPersistentRepresentation one)
+    internal static Task Append(WalWriter wal, WalEventCodec codec, IPersistentRepresentation one)
     {
         var pending = new PendingFlush(WalThreads.Instance);
         var append = wal.BeginAppend();

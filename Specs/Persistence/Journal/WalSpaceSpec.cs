@@ -58,6 +58,17 @@ public sealed class WalSpaceSpec
     }
 
     [Fact]
+    public void Log_that_always_has_space_reports_no_change()
+    {
+        using (var wal = WalHarness.Open(_options))
+        {
+            Array.ForEach(Large, text => wal.AppendBatch(text));
+        }
+
+        Assert.Equal(0, _capacity.Changes);
+    }
+
+    [Fact]
     public void Closing_ends_the_wait_and_acknowledges_nothing()
     {
         var wal = WalHarness.Open(_options);

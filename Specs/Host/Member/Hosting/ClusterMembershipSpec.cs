@@ -80,6 +80,7 @@ public sealed class ClusterMembershipSpec
         await downed.RecordAsync(new UniqueAddress(reader.Address, reader.Uid ^ 1));
         time.Advance(TimeSpan.FromSeconds(39));
         Assert.True(downed.StillNeeds(lease));
+        Assert.False(downed.StillNeeds((EtcdLease)LeaseOf(instance, "singleton")));
 
         await downed.RecordAsync(reader);
         time.Advance(TimeSpan.FromSeconds(10));

@@ -80,6 +80,55 @@ public sealed class PurgeSpec
         Assert.False(store.TryPurge(info.Id, new SegmentRepair(info, storage.ReadDamaged(info)!).Gaps));
     }
 
+    [LinuxFact("mapped segments")]
+    public void Purge_is_accepted_for_a_needed_record_that_the_running_rewrite_has_copied()
+    {
+        using var directory = new TempDir();
+        var storage = new FileSegmentStorage(directory.Path);
+        var store = new MvccStore(storage, new AllLeases(), new() { SegmentCapacity = 4096 });
+        var corrupt = Put(store, "a", "b");
+        corrupt.Seal();
+        Put(store, "c", "d").Seal();
+        var info = storage.Flush(store.Capture()).Segments[0];
+        store.BeginDefragment();
+        store.RewriteSlice(4);
+        Invert((FileSegment)corrupt, Segment.HeaderSize + RecordFrame.HeaderSize);
+
+        Assert.True(store.TryPurge(info.Id, new SegmentRepair(info, storage.ReadDamaged(info)!).Gaps));
+
+        AssertPurged(store, corrupt, keys: 4);
+    }
+
+    [LinuxFact("mapped segments")]
+    public void Purge_is_accepted_while_a_later_segment_is_rewritten()
+    {
+        using var directory = new TempDir();
+        var storage = new FileSegmentStorage(directory.Path);
+        var store = new MvccStore(storage, new AllLeases(), new() { SegmentCapacity = 4096 });
+        var corrupt = Put(store, "overwritten", "a", "b", "c", "d");
+        corrupt.Seal();
+        Put(store, Garbage).Seal();
+        Compact(store);
+        var info = storage.Flush(store.Capture()).Segments[0];
+        store.RewriteSlice(1);
+        Invert((FileSegment)corrupt, Segment.HeaderSize + RecordFrame.HeaderSize);
+
+        Assert.True(store.TryPurge(info.Id, new SegmentRepair(info, storage.ReadDamaged(info)!).Gaps));
+
+        AssertPurged(store, corrupt, keys: 5);
+    }
+
+    private static void AssertPurged(MvccStore store, Segment corrupt, int keys)
+    {
+        while (store.RewriteSlice(1000))
+        {
+        }
+
+        Assert.DoesNotContain(corrupt, store.Segments);
+        var everything = new RangeRequest { Key = new byte[1], RangeEnd = new byte[1] };
+        Assert.Equal(keys, store.Publish(1, 1).View.Range(everything).Kvs.Length);
+    }
+
     private static Segment Put(MvccStore store, params string[] keys)
     {
         Array.ForEach(keys, key => store.Put(new PutRequest(key, "value")));

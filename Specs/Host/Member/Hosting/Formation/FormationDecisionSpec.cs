@@ -196,6 +196,63 @@ public sealed class FormationDecisionSpec
         Assert.Null(step);
     }
 
+    [Fact]
+    public void Responses_of_a_rival_count_anew_after_it_has_been_a_member()
+    {
+        var (decision, own, other) = (new FormationDecision(false, patience: 20), Voter("own", 2), Voter("other", 1));
+        StepAt(1, revision: 1, "own");
+        StepAt(2, revision: 2, "own");
+        StepAt(3, revision: 3, "own");
+        StepAt(4, revision: 3, "own", "other");
+
+        Assert.IsNotType<FormationStep.Yield>(StepAt(5, revision: 4, "own"));
+        Assert.IsNotType<FormationStep.Yield>(StepAt(6, revision: 5, "own"));
+        Assert.IsType<FormationStep.Yield>(StepAt(7, revision: 6, "own"));
+
+        FormationStep? StepAt(int second, int revision, params string[] members) => decision.Next(
+            new(own, [.. members]), [own, other with { ModRevision = revision }], TimeSpan.FromSeconds(second));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Entry_of_a_silent_instance_is_deleted_only_by_one_that_is_up(bool isUp)
+    {
+        var (decision, own) = (new FormationDecision(false, patience: 20), isUp ? Voter("own", 2) : Waiting("own"));
+        var (view, gone) = (new InstanceView(own, isUp ? ["own"] : []), Voter("gone", 1));
+
+        var steps = Enumerable.Range(1, 30).Select(second
+            => decision.Next(view, [own with { ModRevision = second }, gone], TimeSpan.FromSeconds(second)));
+
+        Assert.Equal(isUp, steps.Any(static step => step is FormationStep.Delete));
+    }
+
+    [Fact]
+    public void Instance_that_is_not_up_yet_is_offered_if_its_cluster_was_up_and_none_is_silent()
+    {
+        var decision = new FormationDecision(false, patience: 20);
+        var joining = Waiting("joining") with { Stage = InstanceStage.Joining, Oldest = ["left"] };
+
+        StepOf(decision, revision: 1, joining);
+        StepOf(decision, revision: 2, joining with { ModRevision = 2 });
+
+        Assert.Equal("joining", Assert.Single(decision.Responding).Name);
+    }
+
+    [Fact]
+    public void Waiting_instance_gets_its_time_to_confirm_however_long_the_cluster_that_it_may_have_joined_was_heard()
+    {
+        var decision = new FormationDecision(true, patience: 20);
+        for (var second = 1; second <= 30; second++)
+        {
+            StepOf(decision, second, Voter("up", 1) with { ModRevision = second }, WaitingAt(second));
+        }
+
+        Assert.IsType<FormationStep.Write>(StepOf(decision, revision: 31, WaitingAt(30)));
+
+        static InstanceEntry WaitingAt(int second) => Waiting("other", seen: second) with { ModRevision = second };
+    }
+
     private static FormationStep? StepOf(FormationDecision decision, int revision, params InstanceEntry[] entries)
         => decision.Next(new(Waiting("own", revision), []), entries, TimeSpan.FromSeconds(revision));
 

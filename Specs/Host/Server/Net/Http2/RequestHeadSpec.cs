@@ -81,5 +81,6 @@ public sealed class RequestHeadSpec
         Assert.InRange(allocated, 0, 4 * Repeats * CookieBytes * sizeof(char));
     }
 
-    private static RequestHead Read(params (string Name, string Value)[] fields) => new RequestHeadReader().Read(Fields(fields))!;
+    internal static RequestHead Read(params (string Name, string Value)[] fields)
+        => new RequestHeadReader().Read(Fields(fields))!;
 }

@@ -17,9 +17,11 @@ public sealed class StreamPoolSpec : IAsyncLifetime
     public StreamPoolSpec()
     {
         var limits = new ConnectionLimits(1000, TimeSpan.Zero, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        var idle = new ServerConnection(_peer, new FeatureCollection(), _peer, limits, _peer.Time);
         var budgets = new ClientBudgets(new(9, Streams: 900, 9, 1 << 20), new(), NullLogger.Instance, _peer.Time);
         _account = budgets.TryOpen(remote: null)!;
+        var client = new FeatureCollection();
+        client.Set(_account);
+        var idle = new ServerConnection(_peer, client, _peer, limits, _peer.Time);
         _pool = new StreamPool(idle, _peer, _account);
     }
 
@@ -62,6 +64,23 @@ public sealed class StreamPoolSpec : IAsyncLifetime
         Assert.Equal(2, Charged);
         Take(3);
         Assert.Equal(3, Charged);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(StreamPool.IdleMax + 1)]
+    public void Discarded_stream_gives_back_the_memory_of_its_headers(int count)
+    {
+        ServerStream[] streams = Take(count);
+        RequestHead head = RequestHeadSpec.Read((":method", "GET"), (":scheme", "http"), (":path", new('/', 4096)));
+        streams[^1].Begin(id: 1, head, sendWindow: 0);
+        Assert.NotEqual(0, _account[ClientResource.BufferedBytes]);
+
+        Recycle(streams);
+        _pool.DiscardUnused();
+        _pool.DiscardUnused();
+
+        Assert.Equal(0, _account[ClientResource.BufferedBytes]);
     }
 
     private ServerStream[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => _pool.Take()!)];
