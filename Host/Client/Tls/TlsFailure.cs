@@ -52,7 +52,11 @@ internal static class TlsFailure
 
     /// <summary>Any failure of TLS itself begins like Go's, so that it counts as a refusal.</summary>
     public static string TextOf(Exception error)
-        => KnownTextOf(error) ?? (error is AuthenticationException ? "tls: " : "") + error.GetBaseException().Message;
+    {
+        var cause = error.GetBaseException();
+        var lacksGoWording = error is AuthenticationException && cause is not TlsRefusedException;
+        return KnownTextOf(error) ?? (lacksGoWording ? "tls: " : "") + cause.Message;
+    }
 
     /// <summary>The message of any failure. That of a failed handshake only refers to an inner one.</summary>
     public static string ReasonOf(Exception error)
