@@ -58,7 +58,10 @@ public sealed class PeerTlsRulesSpec : IDisposable
         var (one, two) = await ShakeHandsAsync(peer, peer);
 
         Assert.Contains("x509", one + two, StringComparison.Ordinal);
-        Assert.All([one, two], reason => Assert.Equal(!hasAnother, TlsFailure.IsAboutDates(reason!)));
+
+        // The caller verifies first. On the portable path, its alert does not say why it refuses.
+        string?[] informed = SpecEnvironment.IsOnLinuxPath ? [one, two] : [two];
+        Assert.All(informed, reason => Assert.Equal(!hasAnother, TlsFailure.IsAboutDates(reason!)));
     }
 
     [LinuxFact("an alert from OpenSSL")]
