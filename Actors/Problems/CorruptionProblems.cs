@@ -7,6 +7,8 @@ internal static class CorruptionProblems
     private const string NoQuorumPhrase = "there is no quorum of other members to recover from";
     private const string WaitForRecovery = "Wait for `this member votes again`";
 
+    private const string CheckVolumes = "First check that its data and its WAL are on the volumes of its last run. ";
+
     private const string UseLastWal =
         "Start the member with the --wal-dir of its last run, or without one if it had none, and the same volumes";
 
@@ -95,7 +97,7 @@ internal static class CorruptionProblems
     {
         var (state, condition) = mayLackWal
             ? ("cannot be used", $"{UseLastWal}. If its WAL is lost")
-            : ("is corrupt", "To get its data back");
+            : ("is corrupt", $"{(paths.Wal is null ? "" : CheckVolumes)}To get its data back");
         var salvage = (mayLackWal ? paths with { Wal = null } : paths).Salvage;
         return new(
             $"data directory {paths.Data} {state}: {fault}",

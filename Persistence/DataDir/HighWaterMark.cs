@@ -14,4 +14,14 @@ internal sealed record HighWaterMark(WalPosition Wal, string Checkpoint, uint Ch
 {
     /// <summary>The mark of a member that has written nothing yet.</summary>
     public static readonly HighWaterMark Zero = new(default, string.Empty, 0, 0);
+
+    /// <summary>
+    /// Whether the files begin after the marked one, so that nothing shows them to be this directory's WAL. Its own is
+    /// trimmed only after a checkpoint, whose mark is in the newest file. Release 0.1.0 marks no checkpoint.
+    /// </summary>
+    public bool IsSkippedBy(IReadOnlyCollection<string> walFiles, string? newestCheckpoint) =>
+        Wal.Files > 0
+        && Path.GetFileName(newestCheckpoint ?? string.Empty) == Checkpoint
+        && walFiles.Count > 0
+        && walFiles.All(path => WalSegment.TryParse(path, out var file) && file.Sequence >= Wal.Files);
 }

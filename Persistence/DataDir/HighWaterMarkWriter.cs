@@ -9,6 +9,9 @@ internal sealed class HighWaterMarkWriter(DataDirectory data) : IHighWaterMark
     /// <summary>An empty file, which needs no free block. It cancels the reserved length when the metadata cannot be rewritten.</summary>
     private const string TruncatedName = "wal-truncated";
 
+    /// <summary>The last position, which a full disk may keep out of the mark. Under the metadata's lock.</summary>
+    private WalPosition _reached;
+
     /// <summary>The position that the WAL must reach.</summary>
     public static WalPosition WalOf(DataDirectory data, HighWaterMark mark) =>
         data.Files.Exists(data.PathOf(TruncatedName)) ? mark.Wal with { ReservedBytes = 0 } : mark.Wal;
@@ -21,7 +24,7 @@ internal sealed class HighWaterMarkWriter(DataDirectory data) : IHighWaterMark
 
     public void WalReached(WalPosition position)
     {
-        if (Update(mark => mark with { Wal = position }))
+        if (Update(mark => mark with { Wal = _reached = position }))
         {
             data.Files.DeleteDurably(data.PathOf(TruncatedName));
         }
@@ -45,9 +48,16 @@ internal sealed class HighWaterMarkWriter(DataDirectory data) : IHighWaterMark
         if (DataFiles.IsCheckpoint(path))
         {
             var crc = Crc32C.Compute(content);
-            Update(mark => string.CompareOrdinal(name, mark.Checkpoint) < 0 ? mark : mark with { Checkpoint = name, CheckpointCrc = crc });
+            Update(mark => string.CompareOrdinal(name, mark.Checkpoint) < 0 ? mark : mark with
+            {
+                Wal = IsBehind(mark.Wal) ? _reached with { ReservedBytes = 0 } : mark.Wal,
+                Checkpoint = name,
+                CheckpointCrc = crc,
+            });
         }
     }
+
+    private bool IsBehind(WalPosition marked) => marked.Files < _reached.Files || marked.Records < _reached.Records;
 
     private bool Update(Func<HighWaterMark, HighWaterMark> change) => UnlessFull(() => data.UpdateMetadata(metadata => metadata with
     {

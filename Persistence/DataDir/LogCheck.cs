@@ -44,6 +44,12 @@ internal sealed class LogCheck(DataDirectory data, DataDirMetadata metadata)
         }
 
         var checkpoint = ReadCheckpoint();
+        if (_mark.IsSkippedBy(DataFiles.Wal(data), checkpoint))
+        {
+            const string Reason = "it begins after the position that this member has marked";
+            throw new WalCorruptedException(DataFiles.Wal(data)[0], 0, Reason) { IsOtherLog = true };
+        }
+
         var options = new WalOptions { Directory = data.WalPath, ClusterId = metadata.ClusterId, MemberId = metadata.MemberId, FileSystem = data.Files };
         new WalScan(options, Visit).Verify(HighWaterMarkWriter.WalOf(data, _mark));
         if (_deletedTo > _covered)

@@ -24,7 +24,9 @@ internal sealed class WalSalvage
     {
         (_metadata, _persistenceId, _warn) = (metadata, persistenceId, warn);
         string[] files = [.. source.WalFiles];
-        var foreign = WalLineage.FindForeign(files, metadata?.Mark?.Wal ?? default);
+        var foreign = metadata?.Mark?.IsSkippedBy(files, source.ManifestFiles.Max(StringComparer.Ordinal)) == true
+            ? [.. files]
+            : WalLineage.FindForeign(files, metadata?.Mark?.Wal ?? default);
         foreach (var file in files)
         {
             if (foreign.Contains(file))

@@ -73,6 +73,20 @@ public sealed class LogSalvageSpec : IDisposable
         Assert.Contains("corrupt", Assert.Single(LogReplay.From(null, 0, wal).Losses), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("a checkpoint that is not the newest", false)]
+    public void Wal_that_begins_after_a_current_mark_is_another_one(string markedCheckpoint, bool isForeign)
+    {
+        File.Move(Path.Combine(_dir.Path, SeedLog.WalName), Path.Combine(_dir.Path, WalSegment.FileName(1, 9)));
+        var mark = HighWaterMark.Zero with { Wal = new(Files: 1, Records: 0, 0, 0), Checkpoint = markedCheckpoint };
+        var metadata = new DataDirMetadata(1, 1, "m1") { Mark = mark };
+
+        var wal = new WalSalvage(new SalvageSource(_dir.Path, _dir.Path), metadata, null, static _ => { });
+
+        Assert.Equal((isForeign, isForeign), (wal.Events.Count == 0, wal.TailDefect is not null));
+    }
+
     [Fact]
     public void Record_with_zeros_that_ends_early_is_a_torn_write_only_if_the_file_has_its_reserved_length()
     {

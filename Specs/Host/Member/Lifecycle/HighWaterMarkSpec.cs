@@ -54,14 +54,49 @@ public sealed class HighWaterMarkSpec
         Assert.NotEmpty(crashes);
         Assert.All(crashes, crashed =>
         {
-            Array.ForEach(DataFiles.Wal(start.Directory), crashed.Delete);
-            foreach (string file in DataFiles.Wal(former.Directory))
-            {
-                DurableFiles.Replace(crashed, file, volume.ReadAll(file));
-            }
-
+            PutWal(crashed, start, from: former);
             Assert.Equal(DirectoryCondition.Corrupt, Inspect(crashed).Condition);
         });
+    }
+
+    [Fact]
+    public void Former_wal_is_refused_whatever_either_wal_has_written_and_trimmed()
+    {
+        int[] lengths = [1, 3, 4, 7, 10];
+        Assert.All(
+            from formerRecords in lengths from records in lengths select (formerRecords, records),
+            static lives =>
+            {
+                var (volume, files) = (new MemoryFileSystem(), new MemoryFileSystem());
+                using MemberStart former = Start(volume, ExampleCluster.New);
+                using MemberStart start = Start(files, ExampleCluster.New);
+                WriteAndTrim(former, lives.formerRecords, 'f');
+                MemoryFileSystem crashed = WriteAndTrim(start, lives.records, 'n');
+                Assert.Empty(Inspect(crashed).Fault);
+
+                PutWal(crashed, start, from: former);
+
+                Assert.Equal(DirectoryCondition.Corrupt, Inspect(crashed).Condition);
+            });
+    }
+
+    [Fact]
+    public void Wal_that_is_trimmed_past_a_mark_which_a_full_disk_has_held_back_is_intact()
+    {
+        using MemberStart start = Start(_files, ExampleCluster.New);
+        string draft = start.Directory.PathOf("metadata.json.tmp");
+        _files.Before = operation =>
+        {
+            bool isBeforeCheckpoint = !_files.Exists(start.Directory.SnapPath)
+                || !_files.List(start.Directory.SnapPath).Any();
+            if (isBeforeCheckpoint && start.Directory.Metadata!.Mark!.Wal.Files > 0
+                && operation.StartsWith("write", StringComparison.Ordinal) && _files.Exists(draft))
+            {
+                throw new IOException("no space left on device", NoSpace);
+            }
+        };
+
+        Assert.Empty(Inspect(WriteAndTrim(start, records: 7, 'n')).Fault);
     }
 
     [Fact]
@@ -93,5 +128,14 @@ public sealed class HighWaterMarkSpec
         MetadataFile.Write(_files, start.Directory.MemberPath, restored);
         Assert.Throws<IOException>(() => Write(start, records: 1));
         Assert.Equal(restored, MetadataFile.Read(_files, start.Directory.MemberPath));
+    }
+
+    private static void PutWal(MemoryFileSystem files, MemberStart member, MemberStart from)
+    {
+        Array.ForEach(DataFiles.Wal(member.Directory), files.Delete);
+        foreach (string file in DataFiles.Wal(from.Directory))
+        {
+            DurableFiles.Replace(files, file, from.Directory.Files.ReadAll(file));
+        }
     }
 }

@@ -39,6 +39,23 @@ internal static class MemoryMember
         }
     }
 
+    /// <summary>Appends as <see cref="Write"/> does, takes a checkpoint, and keeps only the newest file.</summary>
+    /// <returns>What a kill then leaves.</returns>
+    public static MemoryFileSystem WriteAndTrim(MemberStart start, int records, char content)
+    {
+        using WalWriter wal = OpenWal(start, keepsMark: true);
+        for (int i = 0; i < records; i++)
+        {
+            wal.AppendBatch(new string(content, 250));
+        }
+
+        // It covers no event, so that any WAL continues it, and only the mark can tell them apart.
+        string checkpoint = WriteCheckpoint(start, StoreManifest.Empty, coveredEvents: 0);
+        start.Directory.HighWaterMark.CheckpointSaved(checkpoint, start.Directory.Files.ReadAll(checkpoint));
+        WalHarness.Finish(wal.TrimAsync(wal.ActiveSegment), "the trim");
+        return ((MemoryFileSystem)start.Directory.Files).Copy();
+    }
+
     /// <summary>Writes the beginning of the Raft log as the journal does, each entry as an event of its own.</summary>
     public static void WriteLog(MemberStart start, IEnumerable<LogEntry> entries)
     {
@@ -70,14 +87,15 @@ internal static class MemoryMember
     }
 
     /// <returns>The path of a checkpoint that covers the whole log.</returns>
-    public static string WriteCheckpoint(MemberStart start, StoreManifest store)
+    public static string WriteCheckpoint(MemberStart start, StoreManifest store, int? coveredEvents = null)
     {
         int index = start.Entries.Length;
         var voters = RaftConfiguration.OfVoters(start.Known.Members.Keys);
         var snapshot = new LogSnapshot(new(index, 1, voters, store, Bytes.Empty), 1, MemberId.None, index);
         var payload = new byte[LogEventCodec.Size(snapshot)];
         LogEventCodec.Write(payload, snapshot);
-        var metadata = new SnapshotMetadata(LogActor.PersistenceIdOf(start.Self), index, DateTime.UnixEpoch);
+        var metadata = new SnapshotMetadata(
+            LogActor.PersistenceIdOf(start.Self), coveredEvents ?? index, DateTime.UnixEpoch);
         string path = SnapshotFile.For(start.Directory.SnapPath, metadata).Path;
         var content = SnapshotCodec.Wrap(0, LogEventCodec.ManifestOf(snapshot), payload);
         DurableFiles.Replace(start.Directory.Files, path, content.Span);
