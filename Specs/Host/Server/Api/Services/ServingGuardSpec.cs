@@ -423,6 +423,11 @@ public sealed class ServingGuardSpec
 
     private GrpcHandler WatchInto(Outage outage) => async call =>
     {
+        // A client that is still sending when its connection closes never sees the status.
+        while (await call.ReadAsync())
+        {
+        }
+
         _member.SetOutage(outage);
         await Task.Delay(Timeout.Infinite, call.CancellationToken);
     };
