@@ -139,7 +139,7 @@ internal static class LogRecovery
         var awaitsLeader = m.Status != RecoveryStatus.Leading && Stamps.IsFormerDirectory(s);
         if (!awaitsLeader && recovery.Survey.Floor(RecoveryDetails.Of(s)) is { } floor)
         {
-            if (recovery.Floor is null && recovery.Survey is { IsQuorumLost: true, HasLeader: false })
+            if (recovery.Floor is null && recovery.Survey.IsQuorumLost && !recovery.Survey.HasLeader)
             {
                 fx.Add(new RaftEffect.RecoveryFromCopies());
             }

@@ -192,10 +192,16 @@ public sealed partial class LogRecoverySpec
 
         Report(Report(member, Second, reply => reply with { Stamp = stamp }), Third);
 
-        member.State.Recovery!.Rounds = 3;
-        Assert.Equal(waits, member.Do(LogRecovery.Ask).Effects.Contains(new RaftEffect.FormerDirectoryWaits()));
-        Assert.Equal(waits, member.State.Recovery.Floor is null);
+        Assert.Equal((false, waits), (Warns(round: 3), Warns(round: 4)));
+        Assert.Equal(waits, member.State.Recovery!.Floor is null);
         Assert.NotNull(Report(member, Third, Leads).State.Recovery!.Floor);
+        Assert.False(Warns(round: 8));
+
+        bool Warns(int round)
+        {
+            member.State.Recovery!.Rounds = round - 1;
+            return member.Do(LogRecovery.Ask).Effects.Contains(new RaftEffect.FormerDirectoryWaits());
+        }
     }
 
     [Fact]
