@@ -16,12 +16,18 @@ internal sealed record HighWaterMark(WalPosition Wal, string Checkpoint, uint Ch
     public static readonly HighWaterMark Zero = new(default, string.Empty, 0, 0);
 
     /// <summary>
-    /// Whether the files begin after the marked one, so that nothing shows them to be this directory's WAL. Its own is
-    /// trimmed only after a checkpoint, whose mark is in the newest file. Release 0.1.0 marks no checkpoint.
+    /// The member keeps the marked record in its WAL, unless <see cref="HighWaterMarkWriter.TruncatedName"/> says
+    /// otherwise. Earlier releases do not, and drop this field when they write the mark.
+    /// </summary>
+    public bool IsKept { get; init; }
+
+    /// <summary>
+    /// Whether the files begin after a record that this directory's WAL contains. Release 0.1.0 trims without changing
+    /// the mark, which a newer checkpoint than the marked one shows.
     /// </summary>
     public bool IsSkippedBy(IReadOnlyCollection<string> walFiles, string? newestCheckpoint) =>
-        Wal.Files > 0
+        IsKept
         && Path.GetFileName(newestCheckpoint ?? string.Empty) == Checkpoint
         && walFiles.Count > 0
-        && walFiles.All(path => WalSegment.TryParse(path, out var file) && file.Sequence >= Wal.Files);
+        && walFiles.All(path => WalSegment.TryParse(path, out var file) && file.FirstRecord > Wal.Records);
 }

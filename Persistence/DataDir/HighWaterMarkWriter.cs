@@ -6,11 +6,11 @@ namespace ActorEtcd.Persistence.DataDir;
 /// <summary>Keeps the <see cref="HighWaterMark"/> in the metadata file, where it cannot be deleted unnoticed.</summary>
 internal sealed class HighWaterMarkWriter(DataDirectory data) : IHighWaterMark
 {
-    /// <summary>An empty file, which needs no free block. It cancels the reserved length when the metadata cannot be rewritten.</summary>
-    private const string TruncatedName = "wal-truncated";
-
-    /// <summary>The last position, which a full disk may keep out of the mark. Under the metadata's lock.</summary>
-    private WalPosition _reached;
+    /// <summary>
+    /// An empty file, which needs no free block. When the metadata cannot be rewritten, it cancels the reserved length
+    /// and <see cref="HighWaterMark.IsKept"/>.
+    /// </summary>
+    public const string TruncatedName = "wal-truncated";
 
     /// <summary>The position that the WAL must reach.</summary>
     public static WalPosition WalOf(DataDirectory data, HighWaterMark mark) =>
@@ -24,7 +24,7 @@ internal sealed class HighWaterMarkWriter(DataDirectory data) : IHighWaterMark
 
     public void WalReached(WalPosition position)
     {
-        if (Update(mark => mark with { Wal = _reached = position }))
+        if (Update(mark => mark with { Wal = position, IsKept = true }))
         {
             data.Files.DeleteDurably(data.PathOf(TruncatedName));
         }
@@ -34,11 +34,16 @@ internal sealed class HighWaterMarkWriter(DataDirectory data) : IHighWaterMark
     {
         if (data.Metadata?.Mark is { Wal.ReservedBytes: > 0 } && !Update(static mark => mark with { Wal = mark.Wal with { ReservedBytes = 0 } }))
         {
-            UnlessFull(() =>
-            {
-                data.Files.Create(data.PathOf(TruncatedName)).Dispose();
-                data.Files.FlushDirectory(data.MemberPath);
-            });
+            RecordTruncation();
+        }
+    }
+
+    public void BeforeTrim(long firstKept)
+    {
+        // Each rotation moves the mark into the newest file, so only a full disk leaves it behind.
+        if (data.Metadata?.Mark is { IsKept: true } mark && mark.Wal.Files <= firstKept)
+        {
+            RecordTruncation();
         }
     }
 
@@ -48,16 +53,19 @@ internal sealed class HighWaterMarkWriter(DataDirectory data) : IHighWaterMark
         if (DataFiles.IsCheckpoint(path))
         {
             var crc = Crc32C.Compute(content);
-            Update(mark => string.CompareOrdinal(name, mark.Checkpoint) < 0 ? mark : mark with
-            {
-                Wal = IsBehind(mark.Wal) ? _reached with { ReservedBytes = 0 } : mark.Wal,
-                Checkpoint = name,
-                CheckpointCrc = crc,
-            });
+            Update(mark => string.CompareOrdinal(name, mark.Checkpoint) < 0 ? mark : mark with { Checkpoint = name, CheckpointCrc = crc });
         }
     }
 
-    private bool IsBehind(WalPosition marked) => marked.Files < _reached.Files || marked.Records < _reached.Records;
+    private void RecordTruncation() => UnlessFull(() =>
+    {
+        if (!data.Files.Exists(data.PathOf(TruncatedName)))
+        {
+            data.Files.Create(data.PathOf(TruncatedName)).Dispose();
+        }
+
+        data.Files.FlushDirectory(data.MemberPath);
+    });
 
     private bool Update(Func<HighWaterMark, HighWaterMark> change) => UnlessFull(() => data.UpdateMetadata(metadata => metadata with
     {

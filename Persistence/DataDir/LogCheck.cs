@@ -44,7 +44,8 @@ internal sealed class LogCheck(DataDirectory data, DataDirMetadata metadata)
         }
 
         var checkpoint = ReadCheckpoint();
-        if (_mark.IsSkippedBy(DataFiles.Wal(data), checkpoint))
+        var isTruncated = data.Files.Exists(data.PathOf(HighWaterMarkWriter.TruncatedName));
+        if (!isTruncated && _mark.IsSkippedBy(DataFiles.Wal(data), checkpoint))
         {
             const string Reason = "it begins after the position that this member has marked";
             throw new WalCorruptedException(DataFiles.Wal(data)[0], 0, Reason) { IsOtherLog = true };

@@ -117,6 +117,11 @@ internal static class MetadataFile
         json.WriteNumber("walRecords", mark.Wal.Records);
         json.WriteNumber("walCrc", mark.Wal.Crc);
         json.WriteNumber("walReservedBytes", mark.Wal.ReservedBytes);
+        if (mark.IsKept)
+        {
+            json.WriteBoolean("walKept", true);
+        }
+
         json.WriteString("checkpoint", mark.Checkpoint);
         json.WriteNumber("checkpointCrc", mark.CheckpointCrc);
         json.WriteNumber("nextQuarantine", mark.NextQuarantine);
@@ -131,7 +136,10 @@ internal static class MetadataFile
             mark.GetProperty("walReservedBytes").GetInt64()),
         mark.GetProperty("checkpoint").GetString()!,
         mark.GetProperty("checkpointCrc").GetUInt32(),
-        mark.GetProperty("nextQuarantine").GetInt32());
+        mark.GetProperty("nextQuarantine").GetInt32())
+    {
+        IsKept = mark.TryGetProperty("walKept", out var kept) && kept.GetBoolean(),
+    };
 
     private static string Hex(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 

@@ -15,6 +15,9 @@ internal interface IHighWaterMark
     /// <summary>The newest WAL file is about to be shortened on purpose.</summary>
     void BeforeTruncate();
 
+    /// <summary>The WAL files before this sequence number are about to be deleted.</summary>
+    void BeforeTrim(long firstKept);
+
     /// <summary>A checkpoint file is durable.</summary>
     void CheckpointSaved(string path, ReadOnlySpan<byte> content);
 }

@@ -175,6 +175,10 @@ internal sealed partial class WalWriter : IDisposable
 
             await AppendTrim(firstKept).ConfigureAwait(false);
             Interlocked.Exchange(ref _firstKept, firstKept);
+            lock (_deleting)
+            {
+                (_isClosed ? null : _options.HighWaterMark)?.BeforeTrim(firstKept);
+            }
 
             // Delete in ascending order with an fsync after each, so that neither a crash nor a failure leaves a gap.
             while (OldestBefore(firstKept) is { } segment && TryDelete(segment))

@@ -24,7 +24,9 @@ internal sealed class WalSalvage
     {
         (_metadata, _persistenceId, _warn) = (metadata, persistenceId, warn);
         string[] files = [.. source.WalFiles];
-        var foreign = metadata?.Mark?.IsSkippedBy(files, source.ManifestFiles.Max(StringComparer.Ordinal)) == true
+        var newestCheckpoint = source.ManifestFiles.Max(StringComparer.Ordinal);
+        var isTruncated = File.Exists(Path.Combine(source.Member, HighWaterMarkWriter.TruncatedName));
+        var foreign = !isTruncated && metadata?.Mark?.IsSkippedBy(files, newestCheckpoint) == true
             ? [.. files]
             : WalLineage.FindForeign(files, metadata?.Mark?.Wal ?? default);
         foreach (var file in files)

@@ -294,6 +294,8 @@ public sealed partial class WalStepSpec
 
         public void BeforeTruncate() => note?.Invoke("lower mark");
 
+        public void BeforeTrim(long firstKept) => note?.Invoke("release mark");
+
         public void CheckpointSaved(string path, ReadOnlySpan<byte> content) => throw new NotSupportedException();
     }
 

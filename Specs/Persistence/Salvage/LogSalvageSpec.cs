@@ -74,12 +74,16 @@ public sealed class LogSalvageSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("", true)]
-    [InlineData("a checkpoint that is not the newest", false)]
-    public void Wal_that_begins_after_a_current_mark_is_another_one(string markedCheckpoint, bool isForeign)
+    [InlineData(true, "", "other", true)]
+    [InlineData(false, "", "other", false)]
+    [InlineData(true, "a checkpoint that is not the newest", "other", false)]
+    [InlineData(true, "", HighWaterMarkWriter.TruncatedName, false)]
+    public void Wal_that_begins_after_a_kept_mark_is_another_one(
+        bool isKept, string markedCheckpoint, string emptyFile, bool isForeign)
     {
+        File.WriteAllBytes(Path.Combine(_dir.Path, emptyFile), []);
         File.Move(Path.Combine(_dir.Path, SeedLog.WalName), Path.Combine(_dir.Path, WalSegment.FileName(1, 9)));
-        var mark = HighWaterMark.Zero with { Wal = new(Files: 1, Records: 0, 0, 0), Checkpoint = markedCheckpoint };
+        var mark = new HighWaterMark(new(Files: 2, Records: 8, 0, 0), markedCheckpoint, 0, 0) { IsKept = isKept };
         var metadata = new DataDirMetadata(1, 1, "m1") { Mark = mark };
 
         var wal = new WalSalvage(new SalvageSource(_dir.Path, _dir.Path), metadata, null, static _ => { });

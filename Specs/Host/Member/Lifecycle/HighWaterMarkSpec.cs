@@ -62,16 +62,20 @@ public sealed class HighWaterMarkSpec
     [Fact]
     public void Former_wal_is_refused_whatever_either_wal_has_written_and_trimmed()
     {
-        int[] lengths = [1, 3, 4, 7, 10];
+        int[] lengths = [1, 3, 4, 7, 10, 25];
+        int[] sizes = [20, 250];
         Assert.All(
-            from formerRecords in lengths from records in lengths select (formerRecords, records),
+            from formerRecords in lengths
+            from records in lengths
+            from formerBytes in sizes
+            select (formerRecords, records, formerBytes),
             static lives =>
             {
                 var (volume, files) = (new MemoryFileSystem(), new MemoryFileSystem());
                 using MemberStart former = Start(volume, ExampleCluster.New);
                 using MemberStart start = Start(files, ExampleCluster.New);
-                WriteAndTrim(former, lives.formerRecords, 'f');
-                MemoryFileSystem crashed = WriteAndTrim(start, lives.records, 'n');
+                WriteAndTrim(former, lives.formerRecords, new string('f', lives.formerBytes));
+                MemoryFileSystem crashed = WriteAndTrim(start, lives.records, new string('n', 250));
                 Assert.Empty(Inspect(crashed).Fault);
 
                 PutWal(crashed, start, from: former);
@@ -96,7 +100,26 @@ public sealed class HighWaterMarkSpec
             }
         };
 
-        Assert.Empty(Inspect(WriteAndTrim(start, records: 7, 'n')).Fault);
+        Assert.Empty(Inspect(WriteAndTrim(start, records: 7, new string('n', 250))).Fault);
+    }
+
+    /// <summary>Release 0.7.0 leaves this after rotations on a full disk.</summary>
+    [Fact]
+    public void Wal_that_an_earlier_release_has_trimmed_past_its_mark_is_intact()
+    {
+        using MemberStart start = Start(_files, ExampleCluster.New);
+        MemoryFileSystem crashed = WriteAndTrim(start, records: 7, new string('n', 250));
+        DataDirMetadata metadata = start.Directory.Metadata!;
+        HighWaterMark behind = metadata.Mark! with { Wal = new(Files: 1, Records: 0, Crc: 0, ReservedBytes: 0) };
+
+        Assert.Equal(DirectoryCondition.Corrupt, ConditionWith(behind));
+        Assert.Equal(DirectoryCondition.Intact, ConditionWith(behind with { IsKept = false }));
+
+        DirectoryCondition ConditionWith(HighWaterMark mark)
+        {
+            MetadataFile.Write(crashed, start.Directory.MemberPath, metadata with { Mark = mark });
+            return Inspect(crashed).Condition;
+        }
     }
 
     [Fact]

@@ -39,14 +39,14 @@ internal static class MemoryMember
         }
     }
 
-    /// <summary>Appends as <see cref="Write"/> does, takes a checkpoint, and keeps only the newest file.</summary>
+    /// <summary>Appends records, takes a checkpoint, and keeps only the newest file.</summary>
     /// <returns>What a kill then leaves.</returns>
-    public static MemoryFileSystem WriteAndTrim(MemberStart start, int records, char content)
+    public static MemoryFileSystem WriteAndTrim(MemberStart start, int records, string content)
     {
         using WalWriter wal = OpenWal(start, keepsMark: true);
         for (int i = 0; i < records; i++)
         {
-            wal.AppendBatch(new string(content, 250));
+            wal.AppendBatch(content);
         }
 
         // It covers no event, so that any WAL continues it, and only the mark can tell them apart.
