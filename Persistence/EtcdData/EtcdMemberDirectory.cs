@@ -28,7 +28,9 @@ internal static class EtcdMemberDirectory
         var path = DatabasePath(dataDirectory);
         try
         {
-            return File.Exists(path) ? File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.Read) : null;
+            // A conversion moves the file while it is locked, which Windows allows only with the second flag.
+            const FileShare Shared = FileShare.Read | FileShare.Delete;
+            return File.Exists(path) ? File.OpenHandle(path, FileMode.Open, FileAccess.Read, Shared) : null;
         }
         catch (IOException failure)
         {
