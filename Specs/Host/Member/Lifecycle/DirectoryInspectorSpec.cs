@@ -15,9 +15,9 @@ namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 /// <summary>The verdict on each kind of data directory, and what else a start learns from it.</summary>
 public sealed class DirectoryInspectorSpec
 {
-    private const string Members = "/data/member/members";
-    private const string Metadata = "/data/member/metadata.json";
-    private const string Database = "/data/member/snap/db";
+    private static readonly string Members = PathOf("members");
+    private static readonly string Metadata = PathOf("metadata.json");
+    private static readonly string Database = PathOf("snap/db");
 
     private static readonly StartupSettings Alone = New with
     {
@@ -81,7 +81,7 @@ public sealed class DirectoryInspectorSpec
     [InlineData("metadata.json", nameof(DirectoryCondition.Corrupt))]
     public void Directory_with_one_unreadable_file_of_a_member_is_not_empty(string file, string condition)
     {
-        DurableFiles.Replace(_files, $"/data/member/{file}", "x"u8);
+        DurableFiles.Replace(_files, PathOf(file), "x"u8);
 
         Assert.Equal(condition, Inspect(_files).Condition.ToString());
     }
@@ -128,7 +128,7 @@ public sealed class DirectoryInspectorSpec
     public void Quarantine_that_has_moved_nothing_yet_is_still_corruption()
     {
         Run(New).Dispose();
-        DurableFiles.Replace(_files, "/data/member/damaged-1/in-progress", "bad file"u8);
+        DurableFiles.Replace(_files, PathOf("damaged-1/in-progress"), "bad file"u8);
 
         Assert.Equal(DirectoryCondition.Corrupt, Inspect(_files).Condition);
     }
@@ -295,6 +295,6 @@ public sealed class DirectoryInspectorSpec
     {
         var segment = new byte[Segment.HeaderSize + RecordFrame.HeaderSize + 8];
         RecordFrame.Complete(segment.AsSpan(Segment.HeaderSize), revision, sub: 0, tombstone: false);
-        DurableFiles.Replace(_files, "/data/member/segments/0000000000000001.seg", segment);
+        DurableFiles.Replace(_files, PathOf("segments/0000000000000001.seg"), segment);
     }
 }

@@ -23,6 +23,9 @@ internal static class MemoryMember
         return StartActions.Apply(data, settings, StartDecider.Decide(settings, DirectoryInspector.Inspect(data), peers));
     }
 
+    /// <summary>The path of a member's file, as this system spells it.</summary>
+    public static string PathOf(string name) => Path.GetFullPath($"/data/member/{name}");
+
     public static DirectoryState Inspect(MemoryFileSystem files)
     {
         using var data = DataDirectory.Lock(files.Copy(), ExampleCluster.New.DataDirectory);

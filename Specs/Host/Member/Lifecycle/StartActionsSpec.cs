@@ -145,7 +145,7 @@ public sealed class StartActionsSpec
     public void Recovery_with_its_marker_deleted_is_still_pending()
     {
         Start(_files, Existing, Quorum(A)).Dispose();
-        _files.Delete(Path.GetFullPath("/data/member/lost-log"));
+        _files.Delete(Path.GetFullPath(PathOf("lost-log")));
         using MemberStart start = Start(_files, Existing);
         Assert.NotNull(start.LostLogGroup);
         start.Directory.RecordLogRecovered();
@@ -156,7 +156,7 @@ public sealed class StartActionsSpec
     [Fact]
     public void Recovery_writes_its_marker_before_its_members_file() => Assert.DoesNotContain(
         CrashesDuring(_files, () => Start(_files, Existing, Quorum(A))),
-        static crashed => crashed.Exists("/data/member/members") && !crashed.Exists("/data/member/lost-log"));
+        static crashed => crashed.Exists("/data/member/members") && !crashed.Exists(PathOf("lost-log")));
 
     [Fact]
     public void Recovery_that_restarts_stores_the_peers_list_and_tells_its_learners_from_its_voters()
