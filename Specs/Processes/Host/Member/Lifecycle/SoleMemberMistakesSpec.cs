@@ -177,11 +177,16 @@ public sealed class SoleMemberMistakesSpec(SoleMemberHistory history, ITestOutpu
     // Or the whole log is that of a cluster with the same ids and begins after the mark, exactly as if release 0.1.0 had run here.
     private bool IsBeyondDetection(DirectoryImage own, DirectoryImage image, IEnumerable<DirectoryImage> others) =>
         image.DataFiles.Length == 0
-        || (own == history.Young && LogOf(history.SameIds).SequenceEqual(LogOf(image)))
+        || (own == history.Young && HasLogOf(history.SameIds, image))
         || (others.Any(other => other.Below("metadata.json").SequenceEqual(image.Below("metadata.json"))) && !own.Below("wal/").SequenceEqual(image.Below("wal/")));
 
-    private static IEnumerable<byte[]> LogOf(DirectoryImage image) =>
-        image.DataFiles.Where(static name => Path.GetExtension(name) is ".wal" or ".snap").Select(name => image.Files[name]);
+    /// <summary>A checkpoint and every WAL file are the source's. A start ignores other members' checkpoints.</summary>
+    private static bool HasLogOf(DirectoryImage source, DirectoryImage image) =>
+        FilesOf(image, ".snap").Intersect(FilesOf(source, ".snap")).Any()
+        && FilesOf(image, ".wal") is [_, ..] wal && !wal.Except(FilesOf(source, ".wal")).Any();
+
+    private static byte[][] FilesOf(DirectoryImage image, string extension) =>
+        [.. image.DataFiles.Where(name => Path.GetExtension(name) == extension).Select(name => image.Files[name])];
 
     private async Task AssertServesAsync(int keys, string what)
     {
