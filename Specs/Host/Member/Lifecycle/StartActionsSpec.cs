@@ -145,7 +145,7 @@ public sealed class StartActionsSpec
     public void Recovery_with_its_marker_deleted_is_still_pending()
     {
         Start(_files, Existing, Quorum(A)).Dispose();
-        _files.Delete(Path.GetFullPath(PathOf("lost-log")));
+        _files.Delete(PathOf("lost-log"));
         using MemberStart start = Start(_files, Existing);
         Assert.NotNull(start.LostLogGroup);
         start.Directory.RecordLogRecovered();
@@ -156,7 +156,7 @@ public sealed class StartActionsSpec
     [Fact]
     public void Recovery_writes_its_marker_before_its_members_file() => Assert.DoesNotContain(
         CrashesDuring(_files, () => Start(_files, Existing, Quorum(A))),
-        static crashed => crashed.Exists("/data/member/members") && !crashed.Exists(PathOf("lost-log")));
+        static crashed => crashed.Exists(PathOf("members")) && !crashed.Exists(PathOf("lost-log")));
 
     [Fact]
     public void Recovery_that_restarts_stores_the_peers_list_and_tells_its_learners_from_its_voters()
@@ -185,7 +185,7 @@ public sealed class StartActionsSpec
     public void Successor_in_a_directory_without_metadata_keeps_no_incarnations()
     {
         RunOnce(New);
-        _files.DeleteDurably("/data/member/metadata.json");
+        _files.DeleteDurably(PathOf("metadata.json"));
 
         using MemberStart start = Start(_files, Existing, Quorum(Successor));
 
@@ -196,11 +196,11 @@ public sealed class StartActionsSpec
     public void Restart_makes_the_marker_of_a_killed_process_durable()
     {
         RunOnce(New);
-        _files.Create("/data/member/lost-log").Dispose();
+        _files.Create(PathOf("lost-log")).Dispose();
 
         Start(_files, New).Dispose();
 
-        Assert.True(_files.DurableCopy().Exists("/data/member/lost-log"));
+        Assert.True(_files.DurableCopy().Exists(PathOf("lost-log")));
     }
 
     [Fact]
