@@ -47,7 +47,8 @@ internal sealed class BboltReader : IDisposable
     /// <exception cref="IOException">It cannot be read.</exception>
     public static BboltReader Open(string path)
     {
-        var handle = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.Read);
+        // A conversion moves the file while it is open.
+        var handle = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete);
         try
         {
             return new BboltReader(handle, path, RandomAccess.GetLength(handle));
