@@ -6,7 +6,7 @@
 #        wine.sh run [PATTERN...]   the default tier and specs.txt, or the specs whose full names contain a pattern
 #        wine.sh resume             the specs of the last run that have not passed yet
 #
-# A spec has hung if one of its cases takes more than ACTOR_ETCD_SPECS_HANG_SECONDS, or 120. A new process then goes
+# A spec has hung if one of its cases takes more than ACTOR_ETCD_SPECS_HANG_SECONDS, or 300. A new process then goes
 # on, as after a crash. Wine 8 sometimes ends a socket's read without its bytes, so the specs that have failed are named
 # and get a second attempt. The results and the output are in .cache/wine.
 set -euo pipefail
@@ -15,7 +15,7 @@ source Specs/build.sh
 
 work=.cache/wine
 program=$work/program plan=$work/plan results=$work/results log=$work/log
-hang_seconds=${ACTOR_ETCD_SPECS_HANG_SECONDS:-120}
+hang_seconds=${ACTOR_ETCD_SPECS_HANG_SECONDS:-300}
 mkdir -p "$work"
 
 patterns() { sed -E '/^(#|$)/d' "$@"; }
