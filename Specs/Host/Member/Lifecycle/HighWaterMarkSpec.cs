@@ -92,7 +92,7 @@ public sealed class HighWaterMarkSpec
         _files.Before = operation =>
         {
             bool isBeforeCheckpoint = !_files.Exists(start.Directory.SnapPath)
-                || !_files.List(start.Directory.SnapPath).Any();
+                || _files.List(start.Directory.SnapPath).Count == 0;
             if (isBeforeCheckpoint && start.Directory.Metadata!.Mark!.Wal.Files > 0
                 && operation.StartsWith("write", StringComparison.Ordinal) && _files.Exists(draft))
             {
