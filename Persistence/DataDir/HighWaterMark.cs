@@ -25,9 +25,8 @@ internal sealed record HighWaterMark(WalPosition Wal, string Checkpoint, uint Ch
     /// Whether the files begin after a record that this directory's WAL contains. Release 0.1.0 trims without changing
     /// the mark, which a newer checkpoint than the marked one shows.
     /// </summary>
-    public bool IsSkippedBy(IReadOnlyCollection<string> walFiles, string? newestCheckpoint) =>
+    public bool IsSkippedBy(IEnumerable<string> walFiles, string? newestCheckpoint) =>
         IsKept
         && Path.GetFileName(newestCheckpoint ?? string.Empty) == Checkpoint
-        && walFiles.Count > 0
         && walFiles.All(path => WalSegment.TryParse(path, out var file) && file.FirstRecord > Wal.Records);
 }

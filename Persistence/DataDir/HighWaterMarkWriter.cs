@@ -59,11 +59,7 @@ internal sealed class HighWaterMarkWriter(DataDirectory data) : IHighWaterMark
 
     private void RecordTruncation() => UnlessFull(() =>
     {
-        if (!data.Files.Exists(data.PathOf(TruncatedName)))
-        {
-            data.Files.Create(data.PathOf(TruncatedName)).Dispose();
-        }
-
+        data.Files.Create(data.PathOf(TruncatedName)).Dispose();
         data.Files.FlushDirectory(data.MemberPath);
     });
 
