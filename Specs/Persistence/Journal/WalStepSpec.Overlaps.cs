@@ -48,9 +48,25 @@ public sealed partial class WalStepSpec
     }
 
     [Fact]
+    public void Trim_tells_the_mark_before_it_deletes_a_file()
+    {
+        var options = _options with { HighWaterMark = new RecordingMark(_files.Note) };
+        using var wal = Write(WalHarness.Open(options), Unflushed, Unflushed);
+        int before = _files.History().Length;
+
+        var trim = wal.TrimAsync(1);
+        _writer.Turn();
+        WalHarness.Finish(trim, "the trim");
+
+        string[] steps = ["release mark", "delete"];
+        Assert.Equal(steps, _files.History().Skip(before).Where(steps.Contains));
+    }
+
+    [Fact]
     public void Trim_that_the_close_overtakes_leaves_its_files_to_the_next_start()
     {
-        var wal = Write(WalHarness.Open(_options), Unflushed, Unflushed);
+        var options = _options with { HighWaterMark = new RecordingMark(_files.Note) };
+        var wal = Write(WalHarness.Open(options), Unflushed, Unflushed);
         _writer.Held = [];
         var trim = wal.TrimAsync(1);
         wal.Dispose();

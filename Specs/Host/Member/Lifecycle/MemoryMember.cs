@@ -17,7 +17,7 @@ namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 /// <summary>Start-up and a WAL on files in memory.</summary>
 internal static class MemoryMember
 {
-    public static MemberStart Start(MemoryFileSystem files, StartupSettings settings, params PeerMemberList[] peers)
+    public static MemberStart Start(IWalFileSystem files, StartupSettings settings, params PeerMemberList[] peers)
     {
         var data = DataDirectory.Lock(files, settings.DataDirectory, settings.WalDirectory);
         return StartActions.Apply(data, settings, StartDecider.Decide(settings, DirectoryInspector.Inspect(data), peers));
@@ -60,7 +60,8 @@ internal static class MemoryMember
     }
 
     /// <summary>Writes the beginning of the Raft log as the journal does, each entry as an event of its own.</summary>
-    public static void WriteLog(MemberStart start, IEnumerable<LogEntry> entries)
+    /// <param name="owner">Whose log it is; by default the member's.</param>
+    public static void WriteLog(MemberStart start, IEnumerable<LogEntry> entries, MemberId? owner = null)
     {
         using WalWriter wal = OpenWal(start, keepsMark: true);
         foreach (LogEntry entry in entries)
@@ -75,7 +76,7 @@ internal static class MemoryMember
             {
                 // One event without flags; no reader here needs its serializer id.
                 var output = append.BeginRecord();
-                WalVarint.WriteText(output, LogActor.PersistenceIdOf(start.Self));
+                WalVarint.WriteText(output, LogActor.PersistenceIdOf(owner ?? start.Self));
                 output.Write<byte>([1, 0]);
                 WalVarint.Write(output, (ulong)entry.Index);
                 WalVarint.Write(output, 0);
@@ -87,6 +88,18 @@ internal static class MemoryMember
 
             WalHarness.Finish(flushed.Task, "an entry to be durable");
         }
+    }
+
+    /// <summary>Records, as the journal does after a checkpoint, that the owner's first events are deleted.</summary>
+    public static void WriteDeletion(MemberStart start, MemberId owner, long deletedTo)
+    {
+        using WalWriter wal = OpenWal(start, keepsMark: true);
+        var flushed = new PendingFlush(WalThreads.Instance);
+        var append = wal.BeginAppend();
+        WalEventCodec.WriteDeletion(ref append, new(LogActor.PersistenceIdOf(owner), deletedTo, Highest: deletedTo));
+        append.Commit(flushed);
+        append.Dispose();
+        WalHarness.Finish(flushed.Task, "a deletion to be durable");
     }
 
     /// <returns>The path of a checkpoint that covers the whole log.</returns>
