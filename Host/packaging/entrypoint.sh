@@ -17,8 +17,11 @@ case ${0##*/}:${1:--} in
     ;;
 esac
 
-flags=
+flags='' previous='' peer_urls=${ETCD_INITIAL_ADVERTISE_PEER_URLS:-}
 for argument; do
+  case $previous in -*initial-advertise-peer-urls) peer_urls=$argument ;; esac
+  case $argument in -*initial-advertise-peer-urls=*) peer_urls=${argument#*=} ;; esac
+  previous=$argument
   case $argument in
     -*)
       argument=${argument#-}
@@ -37,6 +40,13 @@ has_flag() {
 
 has_file() { has_flag config-file || [ -n "${ETCD_CONFIG_FILE:-}" ]; }
 
+expects_peers() {
+  case ${peer_urls#*://} in
+    *,*) return 0 ;;
+    '' | localhost:* | 127.* | 0.0.0.0:* | '[::1]':*) return 1 ;;
+  esac
+}
+
 # A command that was written for etcd's image gets etcd's defaults: a listener that it does not mention stays on localhost.
 if [ "${ACTOR_ETCD_IMAGE_COMMAND:-}" = etcd ] ||
   { [ "${0##*/}" = etcd ] && has_flag data-dir listen-client-urls advertise-client-urls listen-peer-urls; }; then
@@ -44,7 +54,11 @@ if [ "${ACTOR_ETCD_IMAGE_COMMAND:-}" = etcd ] ||
 elif ! has_file; then
   has_flag listen-client-urls || export ETCD_LISTEN_CLIENT_URLS="${ETCD_LISTEN_CLIENT_URLS-http://0.0.0.0:2379}"
   has_flag advertise-client-urls || export ETCD_ADVERTISE_CLIENT_URLS="${ETCD_ADVERTISE_CLIENT_URLS-http://localhost:2379}"
-  has_flag listen-peer-urls || export ETCD_LISTEN_PEER_URLS="${ETCD_LISTEN_PEER_URLS-http://0.0.0.0:2380}"
+
+  # Auth does not protect the peer port, and other containers reach it without -p.
+  if expects_peers && ! has_flag listen-peer-urls; then
+    export ETCD_LISTEN_PEER_URLS="${ETCD_LISTEN_PEER_URLS-http://0.0.0.0:2380}"
+  fi
 fi
 
 # The default data directory is the same for every form of the command, so that none starts empty beside existing data.

@@ -31,7 +31,7 @@ public sealed partial class ImageSpec : IDisposable
 
         Assert.Equal("/", started.Directory);
         Assert.Equal(Volume, started.Options.DataDirectory);
-        Assert.Equal("http://0.0.0.0:2379 http://localhost:2379 http://0.0.0.0:2380", started.Urls);
+        Assert.Equal("http://0.0.0.0:2379 http://localhost:2379 http://localhost:2380", started.Urls);
     }
 
     [Theory]
@@ -42,8 +42,19 @@ public sealed partial class ImageSpec : IDisposable
         Started started = await StartAsync(command);
 
         Assert.Equal("/data", started.Options.DataDirectory);
-        Assert.Equal("http://10.0.0.1:2379 http://10.0.0.1:2379 http://0.0.0.0:2380", started.Urls);
+        Assert.Equal("http://10.0.0.1:2379 http://10.0.0.1:2379 http://localhost:2380", started.Urls);
     }
+
+    [Theory]
+    [InlineData("IMAGE --initial-advertise-peer-urls http://m1:2380 --name m1", "0.0.0.0")]
+    [InlineData("IMAGE -initial-advertise-peer-urls=http://localhost:2380,http://m1:2380", "0.0.0.0")]
+    [InlineData("ETCD_INITIAL_ADVERTISE_PEER_URLS=http://10.0.0.1:2380 IMAGE", "0.0.0.0")]
+    [InlineData("IMAGE --initial-advertise-peer-urls=http://localhost:2380 --name m1", "localhost")]
+    [InlineData("IMAGE --initial-advertise-peer-urls 'http://[::1]:2380'", "localhost")]
+    [InlineData("ETCD_INITIAL_ADVERTISE_PEER_URLS=http://127.0.0.1:2380 IMAGE", "localhost")]
+    [InlineData("IMAGE --initial-advertise-peer-urls http://m1:2380 --listen-peer-urls http://10.0.0.1:2380", "10.0.0.1")]
+    public async Task Peer_port_is_open_only_at_a_member_that_advertises_it_to_other_hosts(string command, string host)
+        => Assert.Equal(host, Assert.Single((await StartAsync(command)).Options.ListenPeerUrls).Host);
 
     [Theory]
     [InlineData($"IMAGE /usr/local/bin/etcd {Urls}")]
