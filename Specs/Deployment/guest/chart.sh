@@ -23,7 +23,7 @@ mkdir "$work/old" "$work/program"
 git -C "$root" archive $previous | tar -C "$work/old" -x --exclude global.json
 if [ ! -e "$cache/image-$previous.tar" ]; then
   # A newer SDK would choose another patch of .NET than the one that it was released with.
-  RuntimeFrameworkVersion=10.0.16 PUBLISHED=${OLD_PUBLISHED:-} \
+  RuntimeFrameworkVersion=11.0.0 PUBLISHED=${OLD_PUBLISHED:-} \
     "$work/old/Host/packaging/archives.sh" "$work/old/dist" linux-x64
   "$work/old/Host/packaging/packages.sh" "$work/old/dist"/*.tar.gz image
   mv "$work/old/dist"/*.oci.tar "$cache/image-$previous.tar"
