@@ -3,6 +3,7 @@ import base64
 import http.client
 import itertools
 import json
+import ssl
 import threading
 import urllib.request
 from concurrent.futures import Future
@@ -17,6 +18,23 @@ def encode(text):
 def metrics_at(address):
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     return opener.open(f'http://{address}:2381/metrics', timeout=10).read().decode()
+
+
+def admits_strangers(address):
+    """Whether the peer port lists the members to a caller without a certificate, with or without TLS."""
+    careless = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    careless.check_hostname, careless.verify_mode = False, ssl.CERT_NONE
+
+    def lists_members(connection):
+        try:
+            connection.request('GET', '/members')
+            return connection.getresponse().status == 200
+        except (ssl.SSLError, ConnectionResetError, BrokenPipeError, http.client.BadStatusLine):
+            return False
+        finally:
+            connection.close()
+    return (lists_members(http.client.HTTPConnection(address, 2380, timeout=60))
+            or lists_members(http.client.HTTPSConnection(address, 2380, timeout=60, context=careless)))
 
 
 class Client:

@@ -8,7 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-from clients import Client, Loop, metrics_at
+from clients import Client, Loop, admits_strangers, metrics_at
 from control_plane import ADDRESS, ControlPlane
 from image import PACKAGING, Image, run, spawn, until
 from release import NAME, SCRIPT
@@ -21,6 +21,12 @@ CONTROLLERS = ['endpointslice', 'persistentvolume-binder', 'root-ca-cert-publish
 # An emulated rollout takes longer than the five minutes that Helm waits.
 PATIENCE = 1800
 PATIENT_HELM = f'helm() {{ command helm "$@" --timeout {PATIENCE}s; }}'
+
+# The installation adopts this Secret.
+ISSUE_PEER_CERTIFICATE = f'''
+    command helm template db Host/packaging/chart --set image.repository=a --show-only templates/peer-secret.yaml |
+      kubectl create --filename -
+    kubectl annotate secret {NAME}-peers meta.helm.sh/release-name=db meta.helm.sh/release-namespace=$namespace'''
 
 
 def start_control_plane(work):
@@ -91,6 +97,7 @@ class Cluster:
         self.api, self.namespace, self.path = api, namespace, f'/api/v1/namespaces/{namespace}'
         self.terminal = Terminal(work / namespace, api, namespace, PATIENT_HELM, PATIENCE + 60)
         self.follow('Install', 0)
+        self.terminal.type(ISSUE_PEER_CERTIFICATE)
         self.trust = ssl.create_default_context(cafile=self.terminal.work / 'server.crt')
         self.trust.check_hostname = False
 
@@ -145,6 +152,9 @@ class Cluster:
         assert min(dict(self.serving.results).values()) >= 2, 'fewer than two pods were ready'
         print(f'ok after {time.monotonic() - self.since:4.0f} s: {self.namespace}: {step}; '
               f'{len(written)} of {max(results) + 1} writes were acknowledged, and are kept', flush=True)
+
+    def open_peer_ports(self):
+        return sum(admits_strangers(pod['status']['podIP']) for pod in self.pods())
 
     def expect_root_password_replaced(self, old):
         until("root's new password", lambda: self.client('root').keys('/shop/'), PATIENCE)
@@ -222,6 +232,7 @@ def second_day(cluster):
     cluster.install()
     until('a refusal', lambda: refuses('permission denied', cluster.client('shop').put, '/other'))
     assert '/shop/' in cluster.follow('Users', 1, cluster.password('shop') + '\n')
+    assert cluster.open_peer_ports() == 0
     inspect_script(cluster)
     for step in (change_password_and_upgrade, change_password_in_running_pods, evict, lose_volume, resize):
         step(cluster)
@@ -229,19 +240,25 @@ def second_day(cluster):
 
 
 def upgrade(cluster):
-    def expect(step, release):
+    def expect(step, release, open_peer_ports):
         cluster.check(step)
+        assert cluster.open_peer_ports() == open_peer_ports
         for pod in cluster.pods():
             text = until('the metrics', lambda: metrics_at(pod['status']['podIP']))
             assert re.search(f'^actor_etcd_version.*"{release}', text, re.M), f'a pod does not run {release}'
 
+    page = Path('old/docs/operating/helm.md')
+    page.write_text(page.read_text().replace(', peerSecret: db-peer', ''))
     cluster.terminal.check_out(Path('old').resolve())
     cluster.install()
     cluster.terminal.check_out(ROOT)
-    cluster.follow('Upgrade', 0)
-    expect('upgrade', '0.9.0')
-    cluster.terminal.type('helm rollback db --wait')
-    expect('rollback', '0.8.0')
+    assert refuses('--set tls.peerEnabled=false', cluster.follow, 'Upgrade', 0)
+    cluster.follow('Upgrade', 1)
+    expect('upgrade', '0.9.0', open_peer_ports=0)
+    cluster.terminal.type('helm rollback db 2 --wait')
+    expect('rollback of peer TLS', '0.9.0', open_peer_ports=3)
+    cluster.terminal.type('helm rollback db 1 --wait')
+    expect('rollback', '0.8.0', open_peer_ports=3)
 
 
 def main():

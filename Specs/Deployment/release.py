@@ -2,6 +2,7 @@
 import base64
 import json
 import os
+import shutil
 import time
 
 from image import PACKAGING, run, until
@@ -28,10 +29,16 @@ class Release:
         return run(os.environ['HELM'], '--kubeconfig', self.api.kubeconfig, '--namespace', self.namespace, *arguments,
                    env={'HOME': str(self.work)})
 
-    def apply(self, *flags, **values):
+    def apply(self, *flags, chart=PACKAGING / 'chart', **values):
         (self.work / 'values.json').write_text(json.dumps({**self.values, **values}))
-        self.helm('upgrade', '--install', 'db', PACKAGING / 'chart', '--values', self.work / 'values.json', *flags)
+        self.helm('upgrade', '--install', 'db', chart, '--values', self.work / 'values.json', *flags)
         self.values.update(values)
+
+    def chart_of(self, commit):
+        archive = self.work / f'{commit}.tar'
+        run('git', '-C', PACKAGING.parents[1], 'archive', '--output', archive, f'{commit}:Host/packaging/chart')
+        shutil.unpack_archive(archive, self.work / commit)
+        return self.work / commit
 
     def follow(self, page, heading, number, answer=''):
         output = self.terminal.follow(page, heading, number, answer)

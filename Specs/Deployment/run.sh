@@ -2,7 +2,7 @@
 # Tests the alert rules, the image's commands and the Helm chart without a container engine. The API server, the controllers and Helm
 # are real; node.py plays the kubelet. It needs root, and installs the programs that the variables below do not name.
 #
-#   Specs/Deployment/run.sh [image] [objects] [plain] [tls] [disasters] [backup] [secured] [neighbours] [pair] [takeover]
+#   Specs/Deployment/run.sh [image] [objects] [plain] [tls] [peers] [disasters] [backup] [secured] [neighbours] [pair] [takeover]
 #
 # Without a name, all of them run.
 #

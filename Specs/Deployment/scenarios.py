@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from clients import Client, Loop, metrics_at
+from clients import Client, Loop, admits_strangers, metrics_at
 from control_plane import ADDRESS, ControlPlane, status_of
 from image import PACKAGING, Image, kill, run, spawn, until
 from node import background
@@ -37,6 +37,7 @@ def docker_forms(work, image):
         server = spawn(work / 'docker.log', image.command(command, volume))
         until(command, lambda: status_of('127.0.0.1', 2379, '/readyz') == 200)
         assert (status_of(ADDRESS, 2379, '/livez') == 200) == is_exposed, command
+        assert [status_of(host, 2380, '/members') for host in ('127.0.0.1', ADDRESS)] == [200, 0], command
         put = json.loads(run(*image.command(image.entrypoint + [('etcdctl', 'ctl')[count % 2], 'put', 'k', 'v', '-w', 'json'])))
         assert put['header']['revision'] == count + 2, put
         server.terminate()
@@ -45,9 +46,17 @@ def docker_forms(work, image):
     print('ok: the forms of docker run', flush=True)
 
 
+def expect_peers(release, scheme):
+    members = json.loads(release.ctl('member', 'list', '-w', 'json'))['members']
+    assert {url.split(':')[0] for member in members for url in member['peerURLs']} == {scheme}, members
+    for i in range(len(members)):
+        assert admits_strangers(release.pod(i).address) == (scheme == 'http'), f'the peer port of pod {i}'
+
+
 def life_cycle(release, after_install=lambda: None):
     release.apply()
     members = release.check('install', 3)
+    expect_peers(release, 'https')
     after_install()
 
     pods = [release.pod(i) for i in range(3)]
@@ -159,14 +168,48 @@ def tls(release):
     def enable_auth():
         for command in (['user', 'add', f'root:{password}'], ['user', 'grant-role', 'root', 'root'], ['auth', 'enable']):
             release.ctl(*command)
-    members = life_cycle(release, enable_auth)
+    life_cycle(release, enable_auth)
+    refuses('have different CAs', release.apply, tls={**release.values['tls'], 'peerSecret': ''})
 
-    secrets = release.values['tls']
-    release.apply(tls={**secrets, 'peerSecret': ''})
-    until('a refusal', lambda: release.pod(2).has_logged('undo the change of tls.peerSecret'))
-    release.apply(tls=secrets)
-    release.api.request('DELETE', release.pod(2).path)
-    assert release.check('turning off peer TLS is refused', 3) == members
+
+def peers(release):
+    """A release without peer TLS gets it with two upgrades, and can go back."""
+    def expect(step, scheme, replicas=3):
+        assert release.check(step, replicas).items() <= members.items()
+        expect_peers(release, scheme)
+
+    release.create_secret('root', {'password': 'root'})
+    old = release.chart_of('484b87ef')
+    release.apply(chart=old, auth={'enabled': True, 'rootPasswordSecret': 'root'}, extraArgs=['--bcrypt-cost=4'])
+    members = release.check('install 0.8.0', 3)
+    expect_peers(release, 'http')
+
+    client = Client(release.node.hosts[f'{NAME}.peers.svc.cluster.local'], None, 'root', 'root')
+    writer = Loop(lambda number: client.put(f'/written/{number}'))
+    serving = Loop(lambda _: sum(release.pod(i).is_ready for i in range(3)))
+    upgrade = ['upgrade', 'db', PACKAGING / 'chart', '--reuse-values']
+    refuses('--set tls.peerEnabled=false', release.helm, *upgrade)
+    release.helm(*upgrade, '--set', 'tls.peerEnabled=false')
+    refuses('has no certificate yet', release.helm, *upgrade, '--set', 'tls.peerEnabled=true')
+    expect('the pods get certificates', 'http')
+    certificate = release.node.secret(f'{NAME}-peers')
+    release.helm(*upgrade, '--set', 'tls.peerEnabled=true')
+    expect('the members move to TLS', 'https')
+    assert release.node.secret(f'{NAME}-peers') == certificate, 'an upgrade replaced the certificate'
+    for revision in ('2', '1'):
+        release.helm('rollback', 'db', revision)
+        expect(f'rollback to revision {revision}', 'http')
+    assert min(serving.stop().values()) >= 2, 'fewer than two pods were ready'
+    written = {f'/written/{number}': revision for number, revision in writer.stop().items()}
+    assert written and written.items() <= until('a read', lambda: client.keys('/written/')).items()
+
+    release.close()
+    release.apply()
+    expect('all members move at once', 'https')
+    release.apply(replicas=2)
+    expect('scale down', 'https', 2)
+    release.apply(tls={'peerEnabled': False})
+    expect('two members move, although each needs the other', 'http', 2)
 
 
 def backup(release):
@@ -274,6 +317,7 @@ def feature_values(release):
         'or neither': {'standby': {**standby, 'user': 'a'}},
         'use one Secret': {'arbiter': bucket, 'backup': {'url': 's3://bucket/b', 'credentialsSecret': 'other'}},
         'controls --quota-backend-bytes': {'quotaBytes': 1},
+        'podAnnotations has the control character': {'podAnnotations': {'a': '\x7f'}},
         'compaction/retention': {'compaction': {'mode': 'revision', 'retention': '1h'}},
     }.items():
         refuses(text, release.apply, **values)
@@ -281,6 +325,11 @@ def feature_values(release):
     container = release.api.call('GET', release.statefulset)['spec']['template']['spec']['containers'][0]
     assert {'--auto-compaction-mode=revision', '--auto-compaction-retention=10000000'} < set(container['args'])
     assert container['envFrom'] == [{'secretRef': {'name': 's3'}}]
+
+    roles = {'a': [{'access': 'read', 'prefix': 'a\x7f\x85\ufeff\uffff\\x7f é'}]}
+    release.apply(auth={**root, 'roles': roles})
+    annotations = release.api.call('GET', release.statefulset)['spec']['template']['metadata']['annotations']
+    assert json.loads(annotations['actor-etcd/auth-file'])['roles'] == roles
 
     for retention, count in (('0', 1), ('', 0)):
         values = f'image.repository=a,compaction.retention={retention}'
@@ -369,10 +418,7 @@ def secured(release):
 
 def neighbours(release):
     """A subchart of release 0.6.0 is upgraded and gets a sibling. Then its volume is one from another namespace."""
-    parent, old = release.work / 'parent', release.work / 'old'
-    old.mkdir()
-    run('git', '-C', PACKAGING.parents[1], 'archive', '--output', old / 'chart.tar', '1ae251df:Host/packaging/chart')
-    shutil.unpack_archive(old / 'chart.tar', old / 'chart')
+    parent = release.work / 'parent'
 
     def apply(chart, **names):
         shutil.rmtree(parent, ignore_errors=True)
@@ -388,11 +434,12 @@ def neighbours(release):
     def selects(service, pod):
         return release.node.get(f'services/{service}')['spec']['selector'].items() <= pod.metadata['labels'].items()
 
-    apply(old / 'chart', a=NAME)
+    apply(release.chart_of('1ae251df'), a=NAME)
     members, old_pod = release.check('install 0.6.0 as a subchart', 1), release.pod(0)
     apply(PACKAGING / 'chart', a=NAME)
     assert selects(NAME, old_pod) and selects(f'{NAME}-peers', old_pod), 'the upgrade hid a running pod'
     assert release.check('upgrade', 1) == members
+    expect_peers(release, 'https')
     for _ in range(2):
         apply(PACKAGING / 'chart', a=NAME, b='other')
     assert selects(NAME, release.pod(0)) and not selects('other', release.pod(0))
@@ -457,6 +504,11 @@ def pair(release):
     release.ctl('put', 'k', 'alone')
     release.power(1, True)
     assert release.check('one member continues alone, and the other returns', 2) == members
+
+    for scheme in ('http', 'https'):
+        release.apply(tls={'peerEnabled': scheme == 'https'})
+        assert release.check(f'the members move to {scheme}', 2) == members
+        expect_peers(release, scheme)
     kill(arbiter)
 
 
@@ -510,7 +562,7 @@ def certify(release, name, authority, extensions):
 
 def main():
     scenarios = {scenario.__name__: scenario
-                 for scenario in (objects, plain, tls, disasters, backup, secured, neighbours, pair, takeover)}
+                 for scenario in (objects, plain, tls, peers, disasters, backup, secured, neighbours, pair, takeover)}
     chosen = sys.argv[1:] or ['image', *scenarios]
     assert set(chosen) <= {'image', *scenarios}, f'choose from image, {", ".join(scenarios)}'
     assert os.getpid() == 1, 'start this with run.sh'

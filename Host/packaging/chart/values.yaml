@@ -39,8 +39,10 @@ tls:
   requireClientCertificate: true
   # The client certificate for etcdctl in the pods. The default is the server's, which must then allow client authentication too.
   clientSecret: ""
-  # Turns on mutual TLS between members, and cannot be turned on or off later. The certificate must name
-  # *.NAME-peers.NAMESPACE.svc.cluster.local and allow server and client authentication. Use a CA that signs nothing else.
+  # Mutual TLS between members. Without it, a pod that reaches the peer port can read and write all data, even with auth.
+  peerEnabled: true
+  # The members' certificate. By default, the chart issues one. Yours must name *.NAME-peers.NAMESPACE.svc.cluster.local,
+  # allow server and client authentication, and have a CA that signs nothing else.
   peerSecret: ""
 
 auth:
@@ -112,8 +114,7 @@ monitoring:
   # Labels for these three objects.
   labels: {}
 
-# Allows only members to reach the peer port. Without it or tls.peerSecret, every pod can read and write all data, even with auth
-# enabled. It needs a network plug-in that enforces policies.
+# Allows only members to reach the peer port. It needs a network plug-in that enforces policies.
 networkPolicy: true
 
 # With networkPolicy: who else may reach the client port and the metrics port, as "from" entries of a NetworkPolicy. Empty allows all.

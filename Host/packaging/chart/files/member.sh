@@ -24,6 +24,9 @@ data=$volume/data
 account=/var/run/secrets/kubernetes.io/serviceaccount
 ordinal=${POD_NAME##*-}
 peer_url=$PEER_SCHEME://$POD_NAME.$PEER_DOMAIN:2380
+# This member's URL from before a change of tls.peerEnabled.
+former_url=http://${peer_url#*://}
+[ "$PEER_SCHEME" = https ] || former_url=https://${peer_url#*://}
 own_domain=.$STATEFULSET-peers.$POD_NAMESPACE.svc.
 record=$STATEFULSET-bootstrapped
 record_path=api/v1/namespaces/$POD_NAMESPACE/configmaps/$record
@@ -46,11 +49,21 @@ has_data() {
   [ -e "$data/member" ] && [ -n "$(find "$data/member/" -type f ! -name LOCK ! -name "${permit##*/}" -print -quit)" ]
 }
 
+stored_members() {
+  [ ! -e "$data/member/members" ] || tr -cd '[:graph:]' < "$data/member/members"
+}
+
+# The file lists the members of the first start, and then the current ones.
+has_stored_former_url() {
+  local table address=://${peer_url#*://}
+  table=$(stored_members)
+  [[ ${table%"$address"*}$address = *"$former_url" ]]
+}
+
 # Whether the volume is a copy from another namespace or release. Its server would act as the original's member.
 has_foreign_data() {
   local table any_pod='://[a-z0-9-]+-[0-9]+\.[a-z0-9-]+-peers\.[a-z0-9-]+\.svc\.'
-  [ -e "$data/member/members" ] || return 1
-  table=$(tr -cd '[:graph:]' < "$data/member/members")
+  table=$(stored_members)
   [[ $table =~ $any_pod && $table != *"$own_domain"* ]]
 }
 
@@ -89,7 +102,7 @@ ctl() {
 # The Service selects only ready pods, but may include those of another subchart. So changes go to $voters instead.
 read_members() {
   local output
-  if output=$(ctl "$SERVICE_URL" member list 2>&1); then
+  if output=$(ctl "${1:-$SERVICE_URL}" member list 2>&1); then
     members=$(awk -F ', ' 'NF == 6 && $1 ~ /^[0-9a-f]+$/ { print $1, ($3 == "" ? "-" : $3), $4 }' <<< "$output")
     voters=$(awk -F ', ' -v domain="$own_domain" '
       NF == 6 && $6 == "false" && index($5, domain) { printf "%s%s", comma, $5; comma = "," }' <<< "$output")
@@ -100,9 +113,12 @@ read_members() {
   return 1
 }
 
-is_listed() {
-  awk -v url="$peer_url" '$3 == url { found = 1 } END { exit !found }' <<< "$members"
+# Prints the id of the member with the peer URL $1, or fails.
+id_at() {
+  awk -v url="$1" '$3 == url { print $1; found = 1 } END { exit !found }' <<< "$members"
 }
+
+is_listed() { id_at "$1" > /dev/null; }
 
 # Requests a path from the metrics port of the pod with the given address.
 probe() {
@@ -163,12 +179,51 @@ init() {
 
 # Arguments are flags. The later of two equal flags wins, and a variable for one of these flags is an error.
 serve() {
-  local any=0.0.0.0
+  local any=0.0.0.0 scheme=${peer_url%%:*}
   [[ $POD_IP != *:* ]] || any=[::]
+
+  # Checking a caller's names needs a reverse lookup, which is ambiguous behind two Services and stale after a restart.
+  [ "$scheme" = http ] || set -- --peer-client-cert-auth --peer-skip-client-san-verification "$@"
   exec etcd --force-new-cluster=false "$@" --name="$POD_NAME" --data-dir="$data" --auto-promote-learners \
-    --listen-peer-urls="$PEER_SCHEME://$any:2380" --initial-advertise-peer-urls="$peer_url" \
+    --listen-peer-urls="$scheme://$any:2380" --initial-advertise-peer-urls="$peer_url" \
     --listen-client-urls="$CLIENT_SCHEME://$any:2379" --advertise-client-urls="$CLIENT_SCHEME://$POD_NAME.$PEER_DOMAIN:2379" \
-    --listen-metrics-urls="http://$any:2381"
+    --listen-metrics-urls="http://${metrics_host:-$any}:2381"
+}
+
+pause() {
+  sleep 2 &
+  wait $!
+}
+
+# Records this pod's peer URL in place of the former one.
+move() {
+  local output
+  if output=$(ctl "$voters" member update "$(id_at "$former_url")" --peer-urls="$peer_url" 2>&1); then
+    log "changed this member's peer URL to $peer_url"
+  else
+    log "waiting to change this member's peer URL: ${output##*$'\n'}"
+    return 1
+  fi
+}
+
+# Moves a member without which there is no quorum: its server runs at the former URL until the change is recorded.
+# The probes cannot reach that server, so the rollout waits.
+move_with_own_vote() {
+  peer_url=$former_url metrics_host=127.0.0.1 \
+    serve "$@" --initial-cluster="$POD_NAME=$former_url" --initial-cluster-state=existing &
+  local server=$!
+  while kill -0 $server 2> /dev/null; do
+    if ! read_members "$ETCDCTL_ENDPOINTS" && ! read_members; then
+      explain_wait
+    elif ! is_listed "$former_url"; then
+      kill $server
+      break
+    elif move; then
+      continue
+    fi
+    pause
+  done
+  wait $server
 }
 
 add_learner() {
@@ -213,8 +268,7 @@ start() {
   while has_foreign_data; do
     log "waiting for a recovery: this volume has a member of a cluster in another namespace or release." \
       "See 'A copy in another namespace' in docs/operating/helm.md"
-    sleep 2 &
-    wait $!
+    pause
   done
 
   if [ -e "$volume/force-new-cluster" ]; then
@@ -227,22 +281,25 @@ start() {
   while :; do
     if ! read_members; then
       if has_data && [ -z "$is_removed" ]; then
-        serve "$@" "$alone" --initial-cluster-state=existing
+        has_stored_former_url || serve "$@" "$alone" --initial-cluster-state=existing
+        move_with_own_vote "$@"
+        continue
       fi
       explain_wait
-    elif is_listed; then
+    elif is_listed "$former_url"; then
+      if move; then continue; fi
+    elif is_listed "$peer_url"; then
       # The server decides whether to restart, recover its log, or quarantine the data of a removed member and join.
       serve "$@" --initial-cluster-state=existing --initial-cluster="$(awk -v url="$peer_url" -v name="$POD_NAME" '
         { for (i = split($3, urls, ","); i > 0; i--) { printf "%s%s=%s", comma, (urls[i] == url ? name : $1), urls[i]; comma = "," } }
         ' <<< "$members")"
     else
       old_url=$(awk -v name="$POD_NAME" '$2 == name { print $3 }' <<< "$members")
-      [ -z "$old_url" ] || fail "this member's peer URL is $old_url, not $peer_url: undo the change of tls.peerSecret or clusterDomain"
+      [ -z "$old_url" ] || fail "this member's peer URL is $old_url, not $peer_url: undo the change of clusterDomain"
       is_removed=true
       if add_learner; then continue; fi
     fi
-    sleep 2 &
-    wait $!
+    pause
   done
 }
 
@@ -261,7 +318,7 @@ remove_surplus() {
   local id url pod own= others=
   read_members || return 1
   while read -r id _ url; do
-    pod=${url#"$PEER_SCHEME://$STATEFULSET-"}
+    pod=${url#*"://$STATEFULSET-"}
     pod=${pod%".$PEER_DOMAIN:2380"}
     if [ "$pod" = "$ordinal" ]; then
       own=$id

@@ -8,7 +8,11 @@
 {{- end -}}
 {{- $file := dict "users" $users "roles" .Values.auth.roles -}}
 {{- if kindIs "bool" .Values.auth.prune }}{{ $_ := set $file "prune" .Values.auth.prune }}{{ end -}}
-{{- toJson $file -}}
+{{- $json := toJson $file -}}
+{{- range regexFindAll (include "actor-etcd.unprintable" .) $json -1 -}}
+  {{- $json = replace . (printf "%+q" . | trimAll "\"" | replace "\\x" "\\u00") $json -}}
+{{- end -}}
+{{- $json -}}
 {{- end -}}
 
 {{/* The names of the Secrets with passwords, as a JSON array. */}}

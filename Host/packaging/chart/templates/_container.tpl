@@ -26,7 +26,7 @@ env:
   {{- end }}
   - {name: STATEFULSET, value: {{ quote $name }}}
   - {name: PEER_DOMAIN, value: {{ quote $domain }}}
-  - {name: PEER_SCHEME, value: {{ ternary "http" "https" (empty .Values.tls.peerSecret) }}}
+  - {name: PEER_SCHEME, value: {{ include "actor-etcd.peerScheme" . }}}
   - {name: CLIENT_SCHEME, value: {{ $scheme }}}
   - {name: SERVICE_URL, value: "{{ $scheme }}://{{ $name }}{{ $suffix }}:2379"}
   - {name: BOOTSTRAP, value: {{ quote .Values.bootstrap }}}
@@ -73,9 +73,9 @@ volumeMounts:
 
 {{/* The Secrets to mount, as JSON: the volume's name, which is also its directory in /etc/etcd, and the Secret's. */}}
 {{- define "actor-etcd.secrets" -}}
-{{- $secrets := dict -}}
+{{- $secrets := dict "peer" (include "actor-etcd.peerSecret" .) -}}
 {{- $tls := .Values.tls -}}
-{{- range $volume, $secret := dict "server" $tls.serverSecret "client" $tls.clientSecret "peer" $tls.peerSecret "backup-key" .Values.backup.keySecret -}}
+{{- range $volume, $secret := dict "server" $tls.serverSecret "client" $tls.clientSecret "backup-key" .Values.backup.keySecret -}}
   {{- if $secret }}{{ $_ := set $secrets $volume $secret }}{{ end -}}
 {{- end -}}
 {{- range $other, $login := pick .Values "arbiter" "standby" -}}
@@ -97,14 +97,10 @@ volumeMounts:
 - --trusted-ca-file=/etc/etcd/server/ca.crt
 {{- end }}
 {{- end }}
-{{- if .Values.tls.peerSecret }}
+{{- /* A member that listens without TLS needs these to call those that have moved. files/member.sh adds the rest. */}}
 - --peer-cert-file=/etc/etcd/peer/tls.crt
 - --peer-key-file=/etc/etcd/peer/tls.key
-- --peer-client-cert-auth
 - --peer-trusted-ca-file=/etc/etcd/peer/ca.crt
-{{- /* That check needs a reverse lookup of the pod's address, which is ambiguous behind two Services and stale after a restart. */}}
-- --peer-skip-client-san-verification
-{{- end }}
 {{- with .Values.backup }}
 {{- if .url }}
 - {{ include "actor-etcd.literal" (print "--backup-url=" .url) }}

@@ -71,6 +71,14 @@ labels:
 {{ . | toString | replace "$" "$$" | toJson }}
 {{- end -}}
 
+{{/*
+Matches the characters that toJson leaves alone, and that YAML refuses or takes for a line break. toYaml and fromYaml do
+not fail on them, but drop their whole input.
+*/}}
+{{- define "actor-etcd.unprintable" -}}
+[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]
+{{- end -}}
+
 {{/* Anywhere else, a backup would be unwritable, or vanish with its pod or with the data. */}}
 {{- define "actor-etcd.validateBackupDirectory" -}}
 {{- $mounts := ternary (list "/backup") list (not (empty .Values.backup.existingClaim)) -}}
@@ -135,7 +143,14 @@ labels:
 {{- range include "actor-etcd.featureFlags" . | fromYamlArray -}}
   {{- $owned = print $owned "|" (splitList "=" . | first | trimPrefix "--") -}}
 {{- end -}}
+{{- range $key, $value := omit .Values "auth" "global" -}}
+  {{- with regexFind (include "actor-etcd.unprintable" $) (toJson $value) -}}
+    {{- fail (printf "%s has the control character %+q: remove it" $key .) -}}
+  {{- end -}}
+{{- end -}}
 {{- include "actor-etcd.validateAuth" . -}}
+{{- include "actor-etcd.validatePeerSecret" . -}}
+{{- include "actor-etcd.validateMoveToTls" . -}}
 {{- include "actor-etcd.validateOtherStores" . -}}
 {{- $flags := list -}}
 {{- range .Values.extraArgs -}}

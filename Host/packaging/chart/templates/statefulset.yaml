@@ -57,10 +57,8 @@ spec:
       containers:
         - name: etcd
           command: [/etc/etcd/scripts/member.sh, start]
-          {{- with include "actor-etcd.flags" . | trim }}
           args:
-            {{- . | nindent 12 }}
-          {{- end }}
+            {{- include "actor-etcd.flags" . | trim | nindent 12 }}
           {{- include "actor-etcd.container" . | nindent 10 }}
           # The server sizes its heap and its budgets when it starts, and would exceed a lower limit.
           resizePolicy:
