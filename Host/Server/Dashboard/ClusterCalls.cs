@@ -93,6 +93,11 @@ internal sealed class ClusterCalls(GrpcOptions options, ILogger logger)
             metadata["token"] = caller.Token;
         }
 
+        if (caller.NeedsLeader)
+        {
+            metadata["hasleader"] = "true";
+        }
+
         if (timeout is { } time)
         {
             metadata["grpc-timeout"] = ((long)time.TotalMilliseconds).ToString(CultureInfo.InvariantCulture) + "m";

@@ -26,10 +26,13 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
         sampler.UpdateMembers(list.Members);
         var responses = await Task.WhenAll(list.Members.Select(member => CallAsync(member, caller, http.Aborted)));
         leader.Observe(responses.Select(static response => response.Status).OfType<StatusResponse>());
-        await JsonReply.RespondAsync(http, json => Write(json, list, responses));
+        var reports = await sampler.WithMetricsAsync(
+            [.. responses.Select(static one => (ReportOf(one), one.Status is not null || one.NeedsSignIn))],
+            http.Aborted);
+        await JsonReply.RespondAsync(http, json => Write(json, list, responses, reports));
     }
 
-    private void Write(Utf8JsonWriter json, MemberListResponse list, StatusResult[] responses)
+    private void Write(Utf8JsonWriter json, MemberListResponse list, StatusResult[] responses, MemberReport[] reports)
     {
         json.WriteMessage("header", list.Header);
         json.WriteString("now", DateTimeOffset.UtcNow);
@@ -49,7 +52,6 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
             json.WriteEndObject();
         }
 
-        MemberReport[] reports = [.. responses.Select(ReportOf)];
         WriteFindings(json, new ClusterReport(
             [.. reports.OrderBy(static one => one.Name, StringComparer.Ordinal)], DateTimeOffset.UtcNow));
         json.WriteStartArray("members");
@@ -58,10 +60,14 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
             json.WriteStartObject();
             json.WriteMessage("member", response.Member);
             json.WriteNumber("latency_ms", Math.Round(response.Latency.TotalMilliseconds, 2));
+            json.WriteString("release", report.Metrics?.Release);
             if (response.Status is { } status)
             {
                 json.WriteMessage("status", status);
-                json.WriteString("release", report.Metrics?.Release);
+            }
+            else if (response.NeedsSignIn)
+            {
+                json.WriteBoolean("needs_sign_in", true);
             }
             else
             {
@@ -89,10 +95,8 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
         }
     }
 
-    // The samples are up to ten seconds old, so they do not count for a member that has just stopped responding.
-    private MemberReport ReportOf(StatusResult response) => response.Status is null
-        ? MemberReport.Of(response.Member) with { Error = response.Error }
-        : sampler.WithSamples(MemberReport.Of(response.Member) with { Status = response.Status });
+    private static MemberReport ReportOf(StatusResult response)
+        => MemberReport.Of(response.Member) with { Status = response.Status, Error = response.Error };
 
     private async Task<StatusResult> CallAsync(ActorEtcd.Host.Protos.Etcdserverpb.Member member, DashboardCaller caller, CancellationToken cancellation)
     {
@@ -107,6 +111,11 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
             var status = await calls.CallAsync<StatusResponse>(methods, "maintenance/status", new StatusRequest(), caller, StatusTimeout, cancellation);
             return new StatusResult(member, status, Stopwatch.GetElapsedTime(start), string.Empty);
         }
+        catch (GrpcStatusException refusal) when (refusal.Status.Code == StatusCode.Unauthenticated)
+        {
+            // A member forgets simple tokens when it restarts. A sign-in needs a quorum, so the page must work without.
+            return new StatusResult(member, Status: null, Stopwatch.GetElapsedTime(start), "") { NeedsSignIn = true };
+        }
         catch (GrpcStatusException failure)
         {
             var error = failure.Status.Code == StatusCode.DeadlineExceeded
@@ -116,5 +125,10 @@ internal sealed class ClusterOverview(MemberConnections links, ClusterCalls call
         }
     }
 
-    private sealed record StatusResult(ActorEtcd.Host.Protos.Etcdserverpb.Member Member, StatusResponse? Status, TimeSpan Latency, string Error);
+    private sealed record StatusResult(
+        ActorEtcd.Host.Protos.Etcdserverpb.Member Member, StatusResponse? Status, TimeSpan Latency, string Error)
+    {
+        /// <summary>Whether the member responded, but does not know the viewer's token.</summary>
+        public bool NeedsSignIn { get; init; }
+    }
 }

@@ -12,6 +12,9 @@ internal sealed record DashboardCaller(string Token, IHttpConnectionFeature? Con
 
     public static DashboardCaller Anonymous { get; } = new(string.Empty, Connection: null);
 
+    /// <summary>Whether a member without a leader refuses the calls at once.</summary>
+    public bool NeedsLeader { get; init; }
+
     public static DashboardCaller Of(HttpCall viewer)
     {
         var text = viewer.RequestHeaders.Authorization.ToString();

@@ -10,6 +10,7 @@ using ActorEtcd.Host.Server.Net.Http;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Microsoft.Net.Http.Headers;
 
 namespace ActorEtcd.Host.Server.Dashboard;
 
@@ -32,6 +33,7 @@ internal sealed class DashboardSite : IAsyncDisposable
     private const string MemberPrefix = "member/";
     private const string TicketPrefix = "api/snapshot/";
     private const string SignInPath = GatewayPrefix + "auth/authenticate";
+    private const string WatchPath = GatewayPrefix + "watch";
 
     /// <summary>The maximum number of watches and API calls across all viewers. Other calls are limited only by the client budgets.</summary>
     private const int OpenMax = 256;
@@ -46,6 +48,7 @@ internal sealed class DashboardSite : IAsyncDisposable
     private static readonly string[] MemberPaths = [GatewayPrefix + "maintenance/defragment", GatewayPrefix + "maintenance/transfer-leadership"];
 
     private readonly DashboardFiles _files = new();
+    private readonly ILogger _logger;
     private readonly ClusterCalls _calls;
     private readonly MemberConnections _links;
     private readonly MetricSampler _sampler;
@@ -58,7 +61,8 @@ internal sealed class DashboardSite : IAsyncDisposable
 
     public DashboardSite(DashboardOptions options, GrpcOptions grpc, ILoggerFactory loggers)
     {
-        var calls = _calls = new ClusterCalls(grpc, loggers.CreateLogger("ActorEtcd.Dashboard"));
+        _logger = loggers.CreateLogger("ActorEtcd.Dashboard");
+        var calls = _calls = new ClusterCalls(grpc, _logger);
         _links = new MemberConnections(options);
         _sampler = new MetricSampler(_links, TimeProvider.System);
         _snapshots = new SnapshotDownload(_links, calls, TimeProvider.System);
@@ -103,9 +107,30 @@ internal sealed class DashboardSite : IAsyncDisposable
         }
 
         http.ResponseHeaders.CacheControl = "no-store";
+        if (route == HttpRoutes.DashboardDownload)
+        {
+            await ReportingAsync(http, _snapshots.SendAsync(http, path[TicketPrefix.Length..]));
+        }
+        else if (path == WatchPath && WebSocketHandshake.IsRequested(http) && IsOwnOrigin(http.RequestHeaders))
+        {
+            // Browsers allow six connections to a host for all tabs together, but count no WebSocket among them.
+            // Any other application on this host may have set a cookie, which would replace the viewer's token.
+            http.RequestHeaders.Remove(HeaderNames.Cookie);
+            await WebSocketBridge.ServeAsync(http, call => ReportingAsync(call, CallAsync(call, route, path)), _logger);
+        }
+        else
+        {
+            await (IsSameOrigin(http)
+                ? ReportingAsync(http, CallAsync(http, route, path))
+                : JsonReply.ErrorAsync(http, new GrpcStatus(StatusCode.PermissionDenied, SameOriginRequired)));
+        }
+    }
+
+    private static async ValueTask ReportingAsync(HttpCall http, ValueTask serving)
+    {
         try
         {
-            await CallAsync(http, route, path);
+            await serving;
         }
         catch (GrpcStatusException rejection)
         {
@@ -123,12 +148,12 @@ internal sealed class DashboardSite : IAsyncDisposable
     public static bool IsSameOrigin(HttpCall http)
     {
         var headers = http.RequestHeaders;
-        var origin = headers.Origin.ToString();
-        return headers.ContainsKey(CsrfHeader)
-            && (origin.Length == 0
-                || headers["Sec-Fetch-Site"] == "same-origin"
-                || (Uri.TryCreate(origin, UriKind.Absolute, out var from) && from.Authority == headers.Host));
+        return headers.ContainsKey(CsrfHeader) && (headers.Origin.ToString().Length == 0 || IsOwnOrigin(headers));
     }
+
+    // A WebSocket cannot carry the CSRF header, but a browser always names its origin.
+    private static bool IsOwnOrigin(IHeaderDictionary headers) => headers["Sec-Fetch-Site"] == "same-origin"
+        || (Uri.TryCreate(headers.Origin, UriKind.Absolute, out var from) && from.Authority == headers.Host);
 
     private static void SetHeaders(IHeaderDictionary headers)
     {
@@ -143,17 +168,6 @@ internal sealed class DashboardSite : IAsyncDisposable
 
     private async ValueTask CallAsync(HttpCall http, Route route, string path)
     {
-        if (route == HttpRoutes.DashboardDownload)
-        {
-            await _snapshots.SendAsync(http, path[TicketPrefix.Length..]);
-            return;
-        }
-
-        if (!IsSameOrigin(http))
-        {
-            throw new GrpcStatusException(StatusCode.PermissionDenied, SameOriginRequired);
-        }
-
         var actingAs = path != SignInPath && DashboardCaller.Of(http).Token.Length == 0 ? _user : null;
         if (actingAs is not null)
         {
@@ -197,6 +211,12 @@ internal sealed class DashboardSite : IAsyncDisposable
                 ? _links.Of(member) ?? throw new GrpcStatusException(StatusCode.NotFound, "no known endpoint for this member; open the Cluster page first")
                 : throw new GrpcStatusException(StatusCode.NotFound, $"member/ID/ serves only {string.Join(" and ", MemberPaths)}");
             path = path[(slash + 1)..];
+        }
+        else
+        {
+            // Without a leader, a call would hold one of the browser's connections until its timeout, and a watch
+            // would stay silent.
+            http.RequestHeaders["Grpc-Metadata-hasleader"] = "true";
         }
 
         if (!path.StartsWith(GatewayPrefix, StringComparison.Ordinal))

@@ -36,9 +36,10 @@ internal sealed class KeyBrowser(MemberConnections links, ClusterCalls calls)
         var isList = JsonReply.TextOf(request, "view") == "list";
         var page = new KeyPage(JsonReply.BytesOf(request, "prefix").Span, JsonReply.BytesOf(request, "from").Span, isList);
         var parts = new JsonParts(http);
+        var caller = DashboardCaller.Of(http) with { NeedsLeader = true };
         try
         {
-            await FillAsync(page, isList, entriesMax, parts, DashboardCaller.Of(http), http.Aborted);
+            await FillAsync(page, isList, entriesMax, parts, caller, http.Aborted);
             await parts.WriteAsync(json => page.Write(json, isLast: true));
         }
         catch (GrpcStatusException failure) when (parts.HasBegun)

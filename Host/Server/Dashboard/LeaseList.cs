@@ -19,11 +19,11 @@ internal sealed class LeaseList(MemberConnections links, ClusterCalls calls)
     public async ValueTask ServeAsync(HttpCall http)
     {
         var request = await JsonReply.ReadAsync(http);
-        var caller = DashboardCaller.Of(http);
-        _ = long.TryParse(JsonReply.TextOf(request, "after"), NumberStyles.Integer, CultureInfo.InvariantCulture, out var after);
+        var caller = DashboardCaller.Of(http) with { NeedsLeader = true };
+        var isFirst = !long.TryParse(JsonReply.TextOf(request, "after"), CultureInfo.InvariantCulture, out var after);
         var all = await calls.CallAsync<LeaseLeasesResponse>(
             links.Any, "lease/leases", new LeaseLeasesRequest(), caller, RequestTimeout, http.Aborted);
-        var page = all.Leases.Select(static lease => lease.ID).Where(id => id > after).Order()
+        var page = all.Leases.Select(static lease => lease.ID).Where(id => isFirst || id > after).Order()
             .Take(Math.Clamp(JsonReply.NumberOf(request, "limit", PageDefault), 1, PageMax)).ToArray();
         var leases = new LeaseTimeToLiveResponse?[page.Length];
         await Parallel.ForAsync(
@@ -63,7 +63,7 @@ internal sealed class LeaseList(MemberConnections links, ClusterCalls calls)
             return await calls.CallAsync<LeaseTimeToLiveResponse>(
                 links.Any, "lease/timetolive", new LeaseTimeToLiveRequest { ID = id, Keys = true }, caller, RequestTimeout, cancellation);
         }
-        catch (GrpcStatusException)
+        catch (GrpcStatusException refusal) when (refusal.Status.Message == EtcdErrors.PermissionDenied.Message)
         {
             return null;
         }

@@ -26,6 +26,9 @@ internal sealed class MemberSamples(ulong id)
 
     public SafeToStopReport? Readiness { get; set; }
 
+    /// <summary>When the last complete sampling began, as a timestamp of the sampler's clock.</summary>
+    public long SampledAt { get; set; }
+
     public void Add(long at, MetricSet metrics)
     {
         var values = MetricColumns.Read(metrics);

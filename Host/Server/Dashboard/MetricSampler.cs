@@ -22,6 +22,9 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(1);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long members may take to notice that a peer has gone or come.</summary>
+    private static readonly TimeSpan NoticedWithin = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly HttpClient _http = new(MemberHttp.HandlerOf(links.Tls))
@@ -33,6 +36,10 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
     private ImmutableArray<MemberSamples> _members = [];
     private Task _sampling = Task.CompletedTask;
     private long _requestedAt;
+
+    /// <summary>The members that responded to the last overview, in order, and when these last changed.</summary>
+    private ulong[] _responding = [];
+    private long _changedAt;
 
     /// <summary>Updates the member list. A call counts as dashboard use, so it also starts or extends sampling.</summary>
     public void UpdateMembers(IEnumerable<ActorEtcd.Host.Protos.Etcdserverpb.Member> members)
@@ -57,11 +64,24 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
         }
     }
 
-    /// <summary>Adds what the last scrapes know of a member.</summary>
-    public MemberReport WithSamples(MemberReport member)
-        => _members.FirstOrDefault(one => one.Id == member.Id) is { } samples
-            ? member with { Earlier = samples.Earlier, Metrics = samples.Latest, Readiness = samples.Readiness }
-            : member;
+    /// <summary>
+    /// Adds their metrics to the members that respond. A sample shows the links to a member as they were before that
+    /// member went or came, so the metrics are read afresh until the samples have caught up with such a change.
+    /// </summary>
+    public Task<MemberReport[]> WithMetricsAsync(
+        IReadOnlyList<(MemberReport Member, bool Responds)> members, CancellationToken cancellation)
+    {
+        ulong[] responding = [.. members.Where(static one => one.Responds).Select(static one => one.Member.Id).Order()];
+        long changedAt;
+        lock (_gate)
+        {
+            changedAt = _changedAt = responding.SequenceEqual(_responding) ? _changedAt : time.GetTimestamp();
+            _responding = responding;
+        }
+
+        return Task.WhenAll(members.Select(async one =>
+            one.Responds ? await WithMetricsAsync(one.Member, changedAt, cancellation) : one.Member));
+    }
 
     public async ValueTask ServeAsync(HttpCall http)
     {
@@ -143,36 +163,75 @@ internal sealed class MetricSampler(MemberConnections links, TimeProvider time) 
         }
     }
 
-    private async Task SampleAsync(MemberSamples member)
+    private async Task<MemberReport> WithMetricsAsync(
+        MemberReport member, long changedAt, CancellationToken cancellation)
     {
+        if (_members.FirstOrDefault(one => one.Id == member.Id) is not { } samples)
+        {
+            return member;
+        }
+
+        var sinceChange = time.GetElapsedTime(changedAt, samples.SampledAt);
+        member = member with
+        {
+            Earlier = samples.Earlier,
+            Metrics = samples.Latest,
+            Readiness = sinceChange >= TimeSpan.Zero ? samples.Readiness : null,
+        };
+        if (sinceChange >= NoticedWithin)
+        {
+            return member;
+        }
+
         try
         {
-            if (links.Local is { } local && local.Id == member.Id)
-            {
-                var buffer = new ArrayBufferWriter<byte>(64 * 1024);
-                local.WriteMetrics(buffer);
-                Add(MemberPages.Received(Encoding.UTF8.GetString(buffer.WrittenSpan)));
-                member.Readiness = await local.Readiness(_stop.Token);
-            }
-            else if (links.EndpointOf(member.Id) is { } endpoint)
-            {
-                var url = MemberHttp.UrlOf(endpoint, links.Tls);
-                Add(await MemberPages.MetricsAsync(_http, url, _stop.Token));
+            return member with { Metrics = await ScrapeAsync(member.Id, cancellation) };
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        {
+            return member;
+        }
+    }
 
-                // A member's own survey covers all the others.
-                var needsSurvey = links.Local is null && member.Latest?.Release is not null;
-                member.Readiness = needsSurvey ? await MemberPages.ReadinessAsync(_http, url, _stop.Token) : null;
-            }
-            else
+    private async Task SampleAsync(MemberSamples member)
+    {
+        var began = time.GetTimestamp();
+        try
+        {
+            var metrics = await ScrapeAsync(member.Id, _stop.Token);
+            member.Add(time.GetUtcNow().ToUnixTimeMilliseconds(), metrics);
+
+            // A member's own survey covers all the others.
+            member.Readiness = links.Local switch
             {
-                member.Failed("no known endpoint for this member");
-            }
+                { } local when local.Id == member.Id => await local.Readiness(_stop.Token),
+                null when metrics.Release is not null
+                    => await MemberPages.ReadinessAsync(_http, UrlOf(member.Id), _stop.Token),
+                _ => null,
+            };
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException && !_stop.IsCancellationRequested)
         {
             member.Failed(failure is OperationCanceledException ? "request timed out" : failure.Message);
         }
 
-        void Add(MetricSet metrics) => member.Add(time.GetUtcNow().ToUnixTimeMilliseconds(), metrics);
+        member.SampledAt = began;
     }
+
+    /// <exception cref="HttpRequestException">The member serves no metrics.</exception>
+    private async Task<MetricSet> ScrapeAsync(ulong member, CancellationToken cancellation)
+    {
+        if (links.Local is not { } local || local.Id != member)
+        {
+            return await MemberPages.MetricsAsync(_http, UrlOf(member), cancellation);
+        }
+
+        var buffer = new ArrayBufferWriter<byte>(64 * 1024);
+        local.WriteMetrics(buffer);
+        return MemberPages.Received(Encoding.UTF8.GetString(buffer.WrittenSpan));
+    }
+
+    private Uri UrlOf(ulong member) => links.EndpointOf(member) is { } endpoint
+        ? MemberHttp.UrlOf(endpoint, links.Tls)
+        : throw new HttpRequestException("no known endpoint for this member");
 }

@@ -2,29 +2,38 @@
 
 import { ApiError, hasUsers, userName, v3 } from './api.js';
 import { compare, endOf, fromBase64, fromText, same, show, toBase64 } from './bytes.js';
-import { act } from './dialog.js';
-import { button, fill, h, link, notice, stored } from './dom.js';
+import { act, actOn } from './dialog.js';
+import { button, fill, h, link, notice, sample, stored } from './dom.js';
 import { reload, to } from './links.js';
+import { readAt } from './refresh.js';
 
 const rights = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' };
+const listedMax = 200;
+
+const rolesOf = async (name, signal) => (await v3('auth/user/get', { name }, signal)).roles ?? [];
+
+const grantsOf = async (role, signal) => (await v3('auth/role/get', { role }, signal)).perm ?? [];
 
 export default async function render(content, where, signal) {
-  const [status, { users = [] }, { roles = [] }] = await Promise.all([
-    v3('auth/status', {}, signal).catch(async () => ({ enabled: await hasUsers() })),
+  const [isOn, { users = [], isOwn }, { roles = [] }] = await Promise.all([
+    hasUsers(),
     names('user', signal),
     names('role', signal),
   ]);
   const chosen = where.text('user');
   content.append(
     h('h1', { tabindex: -1 }, 'Users and roles'),
-    h(`section.verdict.${status.enabled ? 'good' : 'warn'}`, null,
-      h('p', null, status.enabled ? 'Authentication is on: clients must sign in and are limited to their roles.' : 'Authentication is off: any client that can connect has full access.'),
-      h('div.buttons', null, status.enabled ? button('Turn authentication off\u2026', disable, { kind: 'danger' }) : button('Turn authentication on\u2026', () => enable(users)))),
+    h(`section.verdict.${isOn ? 'good' : 'warn'}`, null,
+      h('p', null, isOn ? 'Authentication is on: clients must sign in and are limited to their roles.'
+        : 'Authentication is off: any client that can connect has full access.'),
+      h('div.buttons', null, isOn ? button('Turn authentication off\u2026', disable, { kind: 'danger' })
+        : button('Turn authentication on\u2026', enable), readAt())),
+    h('p.note', { hidden: !isOwn }, 'Without the root role, you see only your own user and roles.'),
     h('div.columns', null,
       h('section.card', null, h('h2', null, 'Users'), h('div.buttons', null, button('Add a user\u2026', addUser)),
-        list(await details('user', users, signal), user => userItem(user, roles), 'No users.')),
+        await list(users, async name => userItem(name, await rolesOf(name, signal), isOn), 'No users.')),
       h('section.card', null, h('h2', null, 'Roles'), h('div.buttons', null, button('Add a role\u2026', addRole)),
-        list(await details('role', roles, signal), roleItem, 'No roles.'))));
+        await list(roles, async name => roleItem(name, await grantsOf(name, signal), isOn), 'No roles.'))));
   if (chosen) {
     const may = await mayOf(chosen, signal);
     content.querySelector('h1').after(may);
@@ -40,33 +49,39 @@ async function names(kind, signal) {
     if (!failure.isDenied || !userName()) {
       throw failure;
     }
-    const { roles = [] } = await v3('auth/user/get', { name: userName() }, signal);
-    return { users: [userName()], roles };
+    return { users: [userName()], roles: await rolesOf(userName(), signal), isOwn: true };
   }
 }
 
-const list = (items, item, none) => items.length ? h('ul.plain.items', null, items.map(item)) : h('p.note', null, none);
+const list = async (all, item, none) => all.length === 0 ? h('p.note', null, none) : [
+  h('ul.plain.items', null, await Promise.all(all.slice(0, listedMax).map(item))),
+  all.length > listedMax && h('p.note', null, `The first ${listedMax} of ${all.length} are listed. etcdctl lists all.`),
+];
 
-const details = (kind, all, signal) => Promise.all(all.slice(0, 200).map(async name => ({ name, ...await v3(`auth/${kind}/get`, kind === 'user' ? { name } : { role: name }, signal) })));
+/** The cluster refuses to delete the user or the role root while authentication is on. */
+const deleteButton = (name, isOn, click) => !(isOn && name === 'root')
+  && button('Delete\u2026', () => click(name), { kind: 'danger', label: `Delete ${name}` });
 
-const userItem = ({ name, roles = [] }, all) => h('li', null,
+const userItem = (name, roles, isOn) => h('li', null,
   h('div', null, h('strong', null, stored(name)), ' ', roles.map(role => [h('span.badge', null, stored(role)), ' ']), roles.length === 0 && h('span.note', null, 'no role')),
   h('div.buttons', null,
     link('Permissions', to('access', { user: name }), { class: 'button' }),
-    button('Roles\u2026', () => setRoles(name, roles, all), { label: `Roles of ${name}` }),
+    button('Roles\u2026', () => setRoles(name), { label: `Roles of ${name}` }),
     button('Password\u2026', () => setPassword(name), { label: `Password of ${name}` }),
-    button('Delete\u2026', () => change({ title: `Delete the user ${name}`, about: 'Requests from this user will be rejected.', confirm: 'Delete', danger: true, run: () => v3('auth/user/delete', { name }) }), { kind: 'danger', label: `Delete ${name}` })));
+    deleteButton(name, isOn, deleteUser)));
 
-const roleItem = ({ name, perm = [] }) => h('li', null,
+const roleItem = (name, grants, isOn) => h('li', null,
   h('div', null, h('strong', null, stored(name)), name === 'root' && h('span.note', null, ' has full access')),
-  h('ul.plain', null, perm.map(grant => h('li', null, rangeText(grant), ': ', rights[grant.permType ?? 'READ'], ' ',
-    button('Revoke\u2026', () => change({
-      title: `Revoke a permission from ${name}`, about: ['All users with this role lose: ', rights[grant.permType ?? 'READ'], ' ', rangeText(grant)], confirm: 'Revoke', danger: true,
-      run: () => v3('auth/role/revoke', { role: name, key: grant.key, range_end: grant.range_end }),
-    }), { label: `Revoke ${show(fromBase64(grant.key))} from ${name}` })))),
+  h('ul.plain', null, grants.map(grant => h('li', null, grantText(grant), ' ',
+    button('Revoke\u2026', () => revoke(name, grant),
+      { label: `Revoke ${show(fromBase64(grant.key))} from ${name}` })))),
   h('div.buttons', null,
     name !== 'root' && button('Grant\u2026', () => grantTo(name), { label: `Grant to ${name}` }),
-    button('Delete\u2026', () => change({ title: `Delete the role ${name}`, about: 'The role is revoked from all users.', confirm: 'Delete', danger: true, run: () => v3('auth/role/delete', { role: name }) }), { kind: 'danger', label: `Delete ${name}` })));
+    deleteButton(name, isOn, deleteRole)));
+
+const grantText = grant => [rangeText(grant), ': ', rights[grant.permType ?? 'READ']];
+
+const grantList = grants => h('ul.sample', null, grants.map(grant => h('li', null, grantText(grant))));
 
 /** Describes the key range of a permission. */
 function rangeText({ key = '', range_end: end = '' }) {
@@ -84,8 +99,9 @@ const covers = ({ key = '', range_end: end = '' }, wanted) => {
 
 /** Renders a user's effective permissions, with a field to check a single key. */
 async function mayOf(name, signal) {
-  const { roles = [] } = await v3('auth/user/get', { name }, signal);
-  const grants = (await details('role', roles, signal)).flatMap(role => (role.perm ?? []).map(grant => ({ ...grant, role: role.name })));
+  const roles = await rolesOf(name, signal);
+  const grants = (await Promise.all(roles.filter(role => role !== 'root')
+    .map(async role => (await grantsOf(role, signal)).map(grant => ({ ...grant, role }))))).flat();
   const isRoot = roles.includes('root');
   const answer = h('p', { role: 'status' });
   const key = h('input', { id: 'may-key', placeholder: '/app/config', spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off', on: { input: ask } });
@@ -104,8 +120,10 @@ async function mayOf(name, signal) {
   }
 }
 
-async function change(question) {
-  if (await act(question)) {
+const change = question => finish(act(question));
+
+async function finish(dialog) {
+  if (await dialog) {
     notice('Done');
     reload();
   }
@@ -126,19 +144,53 @@ const setPassword = name => change({
   run: ({ password }) => v3('auth/user/changepw', { name, password }),
 });
 
-const setRoles = (user, has, all) => change({
-  title: `Roles of ${user}`,
-  about: all.length === 0 && 'No roles exist yet. Add one first.',
-  fields: [...new Set([...all, ...has])].map((role, i) => ({ name: `role${i}`, type: 'checkbox', label: role, value: has.includes(role) })),
-  confirm: 'Save',
-  run: async values => {
-    for (const [i, role] of [...new Set([...all, ...has])].entries()) {
-      if (values[`role${i}`] !== has.includes(role)) {
-        await (values[`role${i}`] ? v3('auth/user/grant', { user, role }) : v3('auth/user/revoke', { name: user, role }));
+const deleteUser = name => finish(actOn(() => rolesOf(name), roles => ({
+  title: `Delete the user ${name}`,
+  about: ['Requests from this user will be rejected.', roles.length > 0 && [' It has these roles:', sample(roles)]],
+  confirm: 'Delete',
+  danger: true,
+  run: () => v3('auth/user/delete', { name }),
+})));
+
+const deleteRole = role => finish(actOn(() => grantsOf(role), grants => ({
+  title: `Delete the role ${role}`,
+  about: ['The role is revoked from all users.',
+    grants.length > 0 && [' It has these permissions:', grantList(grants)]],
+  confirm: 'Delete',
+  danger: true,
+  run: () => v3('auth/role/delete', { role }),
+})));
+
+function revoke(role, { key, range_end: end }) {
+  const read = async () => (await grantsOf(role)).filter(grant => grant.key === key && grant.range_end === end);
+  return finish(actOn(read, grants => grants.length === 0 ? { title: `${role} no longer has this permission` } : {
+    title: `Revoke a permission from ${role}`,
+    about: ['This role will no longer grant:', grantList(grants)],
+    confirm: 'Revoke',
+    danger: true,
+    run: () => v3('auth/role/revoke', { role, key, range_end: end }),
+  }));
+}
+
+function setRoles(user) {
+  const read = async () => {
+    const [has, { roles = [] }] = await Promise.all([rolesOf(user), names('role')]);
+    return { has, all: [...new Set([...roles, ...has])] };
+  };
+  return finish(actOn(read, ({ has, all }) => ({
+    title: `Roles of ${user}`,
+    about: all.length === 0 && 'No roles exist yet. Add one first.',
+    fields: all.map((role, i) => ({ name: `role${i}`, type: 'checkbox', label: role, value: has.includes(role) })),
+    confirm: 'Save',
+    run: async values => {
+      for (const [i, role] of all.entries()) {
+        if (values[`role${i}`] !== has.includes(role)) {
+          await (values[`role${i}`] ? v3('auth/user/grant', { user, role }) : v3('auth/user/revoke', { name: user, role }));
+        }
       }
-    }
-  },
-});
+    },
+  })));
+}
 
 const addRole = () => change({
   title: 'Add a role',
@@ -149,6 +201,7 @@ const addRole = () => change({
 
 const grantTo = role => change({
   title: `Grant to ${role}`,
+  about: 'This replaces any permission of the role for exactly the same keys.',
   fields: [
     { name: 'permType', label: 'Permission', choices: Object.entries(rights), value: 'READWRITE' },
     { name: 'extent', label: 'Scope', choices: [['prefix', 'everything under a prefix'], ['key', 'one key'], ['all', 'all keys']], value: 'prefix' },
@@ -165,22 +218,25 @@ const grantTo = role => change({
   },
 });
 
-const enable = users => change({
+const rolesOfRoot = async () => (await names('user')).users?.includes('root') ? rolesOf('root') : null;
+
+const enable = () => finish(actOn(rolesOfRoot, roles => !roles ? {
+  title: 'Add a user named root first',
+  about: 'etcd requires one to administer the cluster.',
+} : {
   title: 'Turn authentication on',
-  about: users.includes('root')
-    ? 'Clients without credentials will be rejected immediately. Create their users and roles first.'
-    : 'Add a user named root first. etcd requires one to administer the cluster.',
+  about: ['Clients without credentials will be rejected immediately. Create their users and roles first.',
+    !roles.includes('root') && ' The user root will get the role root.'],
   confirm: 'Turn on',
   danger: true,
   run: async () => {
-    const { roles = [] } = await v3('auth/user/get', { name: 'root' });
     if (!roles.includes('root')) {
       await v3('auth/role/add', { name: 'root' }).catch(() => {});
       await v3('auth/user/grant', { user: 'root', role: 'root' });
     }
     return v3('auth/enable');
   },
-});
+}));
 
 const disable = () => change({
   title: 'Turn authentication off',

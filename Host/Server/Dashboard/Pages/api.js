@@ -1,9 +1,11 @@
 // The API client. All etcd methods are available under v3/, in the JSON gateway's format.
 
-const ownHeader = { 'Dashboard-Request': '1', 'Content-Type': 'application/json' };
+const ownHeader = { 'Dashboard-Request': '1' };
 const stored = 'etcd-dashboard-user';
 
 let session = JSON.parse(sessionStorage.getItem(stored) ?? 'null');
+let prompt = async () => false;
+let prompting = null;
 
 export class ApiError extends Error {
   constructor(message, code, status) {
@@ -13,44 +15,89 @@ export class ApiError extends Error {
   }
 
   get needsSignIn() {
-    return this.status === 401 || /user name is empty|invalid auth token|auth: revision|revision of auth store/.test(this.message);
+    return this.status === 401 || refusesToken(this.message);
   }
 
   get isDenied() {
     return /permission denied/.test(this.message);
   }
+
+  get isCompacted() {
+    return /has been compacted/.test(this.message);
+  }
 }
+
+export const refusesToken = text =>
+  /user name is empty|invalid auth token|auth: revision|revision of auth store/.test(text);
+
+/** Fires 'change' when the user signs in or out. */
+export const account = new EventTarget();
 
 export const userName = () => session?.name ?? null;
 
-export function forget() {
-  session = null;
-  sessionStorage.removeItem(stored);
+function remember(user) {
+  session = user;
+  sessionStorage.setItem(stored, JSON.stringify(user));
+  account.dispatchEvent(new Event('change'));
 }
+
+export const signOut = () => remember(null);
 
 export async function signIn(name, password) {
-  forget();
-  const { token } = await v3('auth/authenticate', { name, password });
-  session = { name, token };
-  sessionStorage.setItem(stored, JSON.stringify(session));
+  const { token } = await anonymous('auth/authenticate', { name, password });
+  remember({ name, token });
 }
 
-/** Whether authentication is enabled. etcd 3.4 lacks AuthStatus, so there we sign in as a nonexistent user and inspect the error. */
-export const hasUsers = () => v3('auth/status').then(
-  ({ enabled }) => enabled === true,
-  () => v3('auth/authenticate', { name: '\0', password: '\0' }).then(() => true, ({ message }) => !/not enabled/.test(message)));
+/** Sets the function that asks the user to sign in, and resolves to whether they did. */
+export function setPrompt(ask) {
+  prompt = ask;
+}
 
-async function request(path, body, signal) {
-  const headers = session ? { ...ownHeader, Authorization: session.token } : ownHeader;
-  let response;
-  try {
-    response = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body), signal });
-  } catch (failure) {
-    throw failure.name === 'AbortError' ? failure : new ApiError('the dashboard server is unreachable', 14, 0);
+/** All callers share one prompt. */
+export const askToSignIn = () => prompting ??= prompt().finally(() => { prompting = null; });
+
+/**
+ * Runs a call with the user's token. If the cluster refuses that, the call had no effect: it waits for a sign-in and
+ * is repeated, so its caller keeps all its state. It fails only if the user declines.
+ */
+async function asUser(call, isRepeated = true) {
+  for (;;) {
+    const used = session;
+    try {
+      return await call(used?.token);
+    } catch (failure) {
+      if (!failure.needsSignIn || !await replace(used)) {
+        throw failure;
+      }
+      if (!isRepeated) {
+        throw new ApiError('nothing was changed, because you had to sign in first; confirm again', 10, 409);
+      }
+    }
   }
+}
+
+async function replace(refused) {
+  if (refused && !await hasUsers() && session === refused) {
+    signOut();
+  }
+  return session !== refused || askToSignIn();
+}
+
+/** Whether authentication is enabled. etcd 3.4 lacks AuthStatus, so there the error of a sign-in must tell. */
+export const hasUsers = () => anonymous('auth/status').then(
+  ({ enabled }) => enabled === true,
+  () => anonymous('auth/authenticate', { name: '\0', password: '\0' })
+    .then(() => true, ({ message }) => !/not enabled/.test(message)));
+
+const reached = promise => promise.catch(failure => {
+  throw failure.name === 'AbortError' ? failure : new ApiError('the dashboard server is unreachable', 14, 0);
+});
+
+async function post(path, body, signal, token) {
+  const headers = { ...ownHeader, 'Content-Type': 'application/json', ...(token && { Authorization: token }) };
+  const response = await reached(fetch(path, { method: 'POST', headers, body: JSON.stringify(body), signal }));
   if (!response.ok) {
-    const text = await response.text();
-    throw errorOf(text, response.status);
+    throw errorOf(await reached(response.text()), response.status);
   }
   return response;
 }
@@ -65,54 +112,88 @@ function errorOf(text, status) {
   }
 }
 
+const jsonOf = async response => reached((await response).json());
+
+const anonymous = (method, body = {}) => jsonOf(post(`v3/${method}`, body));
+
+const call = (path, body, signal) => jsonOf(asUser(token => post(path, body, signal, token)));
+
 /** Calls a dashboard-specific endpoint under api/. */
-export const ask = async (path, body = {}, signal) => (await request(`api/${path}`, body, signal)).json();
+export const ask = (path, body = {}, signal) => call(`api/${path}`, body, signal);
 
 /** Calls an etcd method on any member. */
-export const v3 = async (method, body = {}, signal) => (await request(`v3/${method}`, body, signal)).json();
+export const v3 = (method, body = {}, signal) => call(`v3/${method}`, body, signal);
+
+/** The same for a change that relies on a check just before it, which a sign-in would outdate. */
+export const v3Now = (method, body) => jsonOf(asUser(token => post(`v3/${method}`, body, undefined, token), false));
 
 /** Calls an etcd method on a specific member. The server allows only those in DashboardSite.MemberPaths. */
-export const v3At = async (member, method, body = {}, signal) => (await request(`member/${member}/v3/${method}`, body, signal)).json();
-
-/** Yields the messages of a streaming method until the signal aborts it. */
-export const stream = (method, body, signal) => linesOf(`v3/${method}`, body, signal);
+export const v3At = (member, method, body = {}) => call(`member/${member}/v3/${method}`, body);
 
 /** Yields the parts of a streamed api/ response as they arrive. */
-export const askInParts = (path, body, signal) => linesOf(`api/${path}`, body, signal);
-
-async function* linesOf(path, body, signal) {
-  const response = await request(path, body, signal);
+export async function* askInParts(path, body, signal) {
+  const response = await asUser(token => post(`api/${path}`, body, signal, token));
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (;;) {
-    const { done, value } = await reader.read();
+    const { done, value } = await reached(reader.read());
     if (done) {
       return;
     }
     const lines = (rest + value).split('\n');
     rest = lines.pop();
-    for (const line of lines.filter(Boolean)) {
-      const message = JSON.parse(line);
-      if (message.error) {
-        throw errorOf(line, message.error.http_code ?? 0);
-      }
-      yield message.result;
-    }
+    yield* lines.filter(Boolean).map(resultOf);
   }
 }
 
+function resultOf(line) {
+  const { result, error } = JSON.parse(line);
+  if (!result) {
+    throw errorOf(line, error?.http_code ?? 0);
+  }
+  return result;
+}
+
+/**
+ * Opens a watch, and resolves to its WebSocket once the server has accepted it. Later responses go to `take`. Any other
+ * stream would occupy one of the six connections that a browser allows to a host for all its tabs.
+ */
+export const openWatch = (request, take) => asUser(token => new Promise((accepted, refused) => {
+  const socket = new WebSocket('v3/watch', token ? ['Bearer', token] : []);
+  socket.onopen = () => socket.send(JSON.stringify({ create_request: request }));
+  socket.onclose = () => refused(new ApiError('the WebSocket of the watch could not be opened', 14, 0));
+  socket.onmessage = ({ data }) => {
+    let answer;
+    try {
+      answer = resultOf(data);
+      if (answer.canceled && !answer.compact_revision) {
+        throw new ApiError(answer.cancel_reason || 'the server cancelled the watch', 1, 0);
+      }
+    } catch (failure) {
+      refused(failure);
+      socket.close();
+      return;
+    }
+    accepted(socket);
+    take(answer, socket);
+  };
+}));
+
 /** Whether the cluster serves the v2 API, which etcd 3.6 removed. */
-export const servesV2 = () => v2('GET', '/').then(() => true, failure => failure.code > 0);
+export const servesV2 = () => callV2('GET', '/', {}, session?.token).then(() => true, failure => failure.code > 0);
 
 /** Calls the v2 keys API with form-encoded fields. */
-export async function v2(method, path, fields) {
-  const query = fields && method !== 'PUT' && method !== 'POST' ? '?' + new URLSearchParams(fields) : '';
-  const response = await fetch(`../v2/keys${path}${query}`, {
+export const v2 = (method, path, fields = {}) => asUser(token => callV2(method, path, fields, token));
+
+async function callV2(method, path, fields, token) {
+  const form = new URLSearchParams(fields);
+  const url = `../v2/keys${path.split('/').map(encodeURIComponent).join('/')}`;
+  const response = await reached(fetch(method === 'PUT' ? url : `${url}?${form}`, {
     method,
-    headers: { 'Dashboard-Request': '1', ...(session && { 'Etcd-Token': session.token }) },
-    body: method === 'PUT' || method === 'POST' ? new URLSearchParams(fields) : undefined,
-  });
-  const text = await response.text();
+    headers: { ...ownHeader, ...(token && { 'Etcd-Token': token }) },
+    body: method === 'PUT' ? form : undefined,
+  }));
+  const text = await reached(response.text());
   if (!response.ok) {
     let fault = {};
     try {
@@ -120,7 +201,8 @@ export async function v2(method, path, fields) {
     } catch {
       // A server without the v2 API responds in plain text.
     }
-    throw Object.assign(new ApiError(fault.message ? `${fault.message} (${fault.cause})` : text.trim(), fault.errorCode ?? 0, response.status));
+    const message = fault.message ? `${fault.message} (${fault.cause})` : text.trim();
+    throw new ApiError(message, fault.errorCode ?? 0, response.status);
   }
   return JSON.parse(text);
 }

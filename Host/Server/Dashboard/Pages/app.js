@@ -1,15 +1,15 @@
 // The application shell: routing, sign-in and theme.
 
-import { ApiError, forget, hasUsers, servesV2, signIn, userName } from './api.js';
+import { ApiError, account, askToSignIn, servesV2, setPrompt, signIn, signOut, userName } from './api.js';
 import { act, fault } from './dialog.js';
 import { button, fill, h, link } from './dom.js';
 import { here, to } from './links.js';
 
-/** [path, name, module]. Pages without a name do not appear in the navigation bar. */
+/** [path, name, module, the path that the navigation bar marks instead] */
 const pages = [
   ['', 'Cluster', './cluster.js'],
   ['keys', 'Keys', './keys.js'],
-  ['key', null, './key.js'],
+  ['key', 'Key', './key.js', 'keys'],
   ['usage', 'Usage', './usage.js'],
   ['watch', 'Live', './watch.js'],
   ['leases', 'Leases', './leases.js'],
@@ -17,15 +17,31 @@ const pages = [
   ['access', 'Users', './access.js'],
   ['charts', 'Charts', './charts.js'],
   ['v2', 'v2 keys', './v2.js'],
+  ['manual', 'Manual', './manual.js', ''],
 ];
 
 const main = document.getElementById('main');
 let leaving = new AbortController();
+let shown = location.hash;
 let hasV2 = false;
+
+const hasUnsavedText = () => document.querySelector('[data-unsaved]') !== null;
+
+const mayLeave = () => !hasUnsavedText() || confirm('Discard your unsaved changes?');
+
+function navigate() {
+  if (mayLeave()) {
+    open();
+  } else if (location.hash !== shown) {
+    history.pushState(null, '', shown);
+  }
+}
 
 async function open() {
   leaving.abort();
   leaving = new AbortController();
+  shown = location.hash;
+  document.querySelectorAll('dialog:not([data-stays])').forEach(dialog => dialog.close());
   const { signal } = leaving;
   const where = here();
   const page = pages.find(([path]) => path === where.path);
@@ -45,64 +61,56 @@ async function open() {
 }
 
 function navigation(page) {
-  const current = page?.[1] === null ? 'keys' : page?.[0];
-  fill(document.getElementById('nav'), pages.filter(([path, name]) => name && (path !== 'v2' || hasV2 || current === 'v2')).map(([path, name]) =>
+  const current = page?.[3] ?? page?.[0];
+  const listed = pages.filter(([path, , , parent]) =>
+    parent === undefined && (path !== 'v2' || hasV2 || current === path));
+  fill(document.getElementById('nav'), listed.map(([path, name]) =>
     link(name, to(path), { 'aria-current': path === current ? 'page' : null })));
 }
 
 async function show(content, [, name, module], where, signal) {
-  document.title = `${name ?? 'Key'} \u2013 ActorEtcd dashboard`;
+  document.title = `${name} \u2013 ActorEtcd dashboard`;
+  // A browser remembers that a module has failed to load, until the document is loaded again.
+  const { default: render } = await import(module).catch(() => ({}));
   try {
-    const { default: render } = await import(module);
+    if (!render) {
+      throw new ApiError('the dashboard server is unreachable', 14, 0);
+    }
     await render(content, where, signal);
     if (!signal.aborted && document.activeElement === document.body) {
       content.querySelector('h1')?.focus({ preventScroll: true });
     }
   } catch (failure) {
-    if (signal.aborted || failure.name === 'AbortError') {
-      return;
-    }
-    if (failure instanceof ApiError && failure.needsSignIn) {
-      // Authentication has been disabled since sign-in, so drop the stale token.
-      if (userName() && !await hasUsers()) {
-        forget();
-        tools();
-        await open();
-        return;
-      }
-      content.replaceChildren(h('h1', { tabindex: -1 }, 'Sign in'), h('p', null,
-        userName() ? 'You have been signed out, or your permissions have changed.' : 'This cluster requires authentication.'), button('Sign in', askUser, { kind: 'primary' }));
-      await askUser();
-      return;
-    }
-    content.replaceChildren(h('h1', { tabindex: -1 }, name ?? 'Key'), fault(failure, open));
+    content.replaceChildren(h('h1', { tabindex: -1 }, name), fault(failure, render ? open : () => location.reload()));
   }
 }
 
-let isAsking = false;
+const askForUser = () => act({
+  title: 'Sign in',
+  about: userName()
+    ? `The cluster has not accepted ${userName()} for a request. A session ends after a while, when a member restarts, `
+      + 'or when the users change. Sign in to continue where you were.'
+    : 'Enter the credentials of an etcd user. The dashboard uses that user\u2019s permissions.',
+  fields: [
+    { name: 'name', label: 'User', value: userName() ?? '', required: true, autocomplete: 'username' },
+    { name: 'password', label: 'Password', type: 'password', autocomplete: 'current-password' },
+  ],
+  confirm: 'Sign in',
+  staysOpen: true,
+  run: ({ name, password }) => signIn(name, password),
+});
 
-async function askUser() {
-  if (isAsking) {
-    return;
+// Live pages follow the user by themselves, and keep their state.
+async function enter() {
+  if (await askToSignIn() && !main.querySelector('[data-live], .editor')) {
+    open();
   }
-  isAsking = true;
-  try {
-    const signedIn = await act({
-      title: 'Sign in',
-      about: 'Enter the credentials of an etcd user. The dashboard uses that user\u2019s permissions.',
-      fields: [
-        { name: 'name', label: 'User', required: true, autocomplete: 'username' },
-        { name: 'password', label: 'Password', type: 'password', autocomplete: 'current-password' },
-      ],
-      confirm: 'Sign in',
-      run: ({ name, password }) => signIn(name, password),
-    });
-    if (signedIn) {
-      tools();
-      await open();
-    }
-  } finally {
-    isAsking = false;
+}
+
+function leave() {
+  if (mayLeave()) {
+    signOut();
+    open();
   }
 }
 
@@ -119,9 +127,7 @@ function tools() {
   document.getElementById('tools').replaceChildren(
     h('select', { 'aria-label': 'Theme', title: 'Theme: auto follows the system', on: { change: event => setTheme(event.target.value) } },
       Object.entries(themes).map(([value, text]) => h('option', { value, selected: value === theme }, text))),
-    userName()
-      ? button(`Sign out ${userName()}`, () => { forget(); tools(); open(); })
-      : button('Sign in', askUser));
+    userName() ? button(`Sign out ${userName()}`, leave) : button('Sign in', enter));
 }
 
 const shortcuts = { c: '', k: 'keys', s: 'usage', l: 'leases', u: 'access', h: 'charts', w: 'watch' };
@@ -133,7 +139,12 @@ document.addEventListener('keydown', event => {
   }
   if (event.key === '/') {
     event.preventDefault();
-    document.querySelector('[data-search]')?.focus() ?? (location.hash = to('keys'));
+    const search = document.querySelector('[data-search]');
+    if (search) {
+      search.focus();
+    } else {
+      location.hash = to('keys');
+    }
   } else if (wasG && event.key in shortcuts) {
     location.hash = to(shortcuts[event.key]);
   } else if (event.key === '?') {
@@ -141,7 +152,6 @@ document.addEventListener('keydown', event => {
       title: 'Keyboard shortcuts',
       about: [['/', 'search keys'], ['g c', 'Cluster'], ['g k', 'Keys'], ['g s', 'Usage'], ['g w', 'Live'], ['g l', 'Leases'], ['g u', 'Users'], ['g h', 'Charts']]
         .map(([keys, what]) => h('p', null, h('kbd', null, keys), ' ', what)),
-      confirm: 'Close',
     });
   }
   wasG = event.key === 'g';
@@ -151,7 +161,10 @@ document.querySelector('.skip').addEventListener('click', event => {
   event.preventDefault();
   main.focus();
 });
-window.addEventListener('hashchange', open);
+window.addEventListener('hashchange', navigate);
+window.addEventListener('beforeunload', event => hasUnsavedText() && event.preventDefault());
+account.addEventListener('change', tools);
+setPrompt(askForUser);
 tools();
 await open();
 hasV2 = await servesV2();

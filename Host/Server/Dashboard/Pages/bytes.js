@@ -48,6 +48,11 @@ export function show(bytes) {
     : text.replace(hidden, c => short[c] ?? '\\u' + c.charCodeAt(0).toString(16).padStart(4, '0'));
 }
 
+/** The bytes of a field that began with show(before). Escapes are ambiguous, so what still stands keeps its bytes. */
+export const typedOver = (before, text) => text.startsWith(show(before))
+  ? Uint8Array.from([...before, ...fromText(text.slice(show(before).length))])
+  : fromText(text);
+
 export const toLink = bytes => Array.from(bytes, b =>
   (b >= 0x30 && b <= 0x39) || (b >= 0x41 && b <= 0x5a) || (b >= 0x61 && b <= 0x7a) || '-_.~/:@,'.includes(String.fromCharCode(b))
     ? String.fromCharCode(b)

@@ -1,9 +1,10 @@
 // The Charts page: the last hour of metrics sampled by the server.
 
 import { ask } from './api.js';
-import { every, fill, h } from './dom.js';
+import { fill, h } from './dom.js';
 import { chart } from './chart.js';
 import { count, size } from './format.js';
+import { keepFilled } from './refresh.js';
 
 const kinds = [['range', 'reads'], ['put', 'puts'], ['delete', 'deletes'], ['txn', 'transactions'], ['lease', 'leases granted']];
 const hour = 3_600_000;
@@ -11,23 +12,20 @@ const hour = 3_600_000;
 export default async function render(content, where, signal) {
   const members = new Map();
   let [columns, since, chosen] = [[], 0, ''];
-  const pick = h('select', { 'aria-label': 'Member', on: { change: event => { chosen = event.target.value; draw(); } } });
-  const place = h('div.charts', null);
-  const state = h('p.note', { role: 'status' });
-  content.append(h('h1', { tabindex: -1 }, 'The last hour'), h('div.buttons', null, h('label', null, 'Request rate and latency for ', pick)), state, place);
-  // The overview request gives the sampler its member list and keeps it running.
-  await ask('cluster', {}, signal);
-  await new Promise(ready => every(10_000, signal, async () => {
-    try {
-      take(await ask('charts', { since: String(since) }, signal));
-      draw();
-    } catch (failure) {
-      if (!signal.aborted) {
-        state.textContent = `${failure.message}; retrying`;
-      }
-    }
-    ready();
-  }));
+  const pick = h('select', { 'aria-label': 'Member', on: { change: choose } });
+  content.append(h('h1', { tabindex: -1 }, 'The last hour'),
+    h('div.buttons', null, h('label', null, 'Request rate and latency for ', pick)));
+  await keepFilled(content, signal, async () => {
+    // The overview gives the sampler its members and keeps it running, also after a restart of the server.
+    await ask('cluster', {}, signal);
+    take(await ask('charts', { since: String(since) }, signal));
+    return [h('p.note', { role: 'status' }, remarks()), h('div.charts', null, charts())];
+  }, { pause: 10_000 });
+
+  function choose() {
+    chosen = pick.value;
+    content.querySelector('.charts')?.replaceChildren(...charts());
+  }
 
   function take(answer) {
     columns = answer.columns;
@@ -43,15 +41,24 @@ export default async function render(content, where, signal) {
     pick.value = members.has(chosen) ? chosen : '';
   }
 
-  function draw() {
-    const all = [...members.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-    const some = chosen && members.has(chosen) ? [members.get(chosen)] : all;
-    const first = Math.min(...all.flatMap(({ samples }) => samples.slice(0, 1).map(([at]) => at)));
-    const faults = all.filter(({ fault }) => fault).map(({ name, fault }) => `No metrics from ${name}: ${fault}.`);
-    state.textContent = [...faults, Number.isFinite(first) && Date.now() - first < hour - 60_000
-      ? 'Sampling started when the dashboard was first opened, so less than an hour is available.' : ''].join(' ').trim();
+  function sorted() {
+    return [...members.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+  }
+
+  function remarks() {
+    const first = Math.min(...sorted().flatMap(({ samples }) => samples.slice(0, 1).map(([at]) => at)));
+    return [
+      sorted().filter(({ fault }) => fault).map(({ name, fault }) => `No metrics from ${name}: ${fault}. `),
+      Date.now() - first < hour - 60_000
+        && 'Sampling started when the dashboard was first opened, so less than an hour is available.',
+    ];
+  }
+
+  function charts() {
+    const all = sorted();
+    const some = members.has(chosen) ? [members.get(chosen)] : all;
     const perMember = read => all.map(({ name: member, samples }) => ({ name: member, points: read(samples) }));
-    fill(place,
+    return [
       chart('Requests per second', kinds.map(([column, name]) => ({ name, points: sum(some.map(({ samples }) => rate(samples, column))) })), value => `${tidy(value)}/s`),
       chart('Mean request latency', kinds.map(([column, name]) => ({ name, points: sum(some.map(({ samples }) => mean(samples, column)), true) })), milliseconds,
         'No requests measured. etcd before 3.6 reports latency only with --metrics=extensive.'),
@@ -60,7 +67,8 @@ export default async function render(content, where, signal) {
       chart('Database size', perMember(samples => level(samples, 'size')), size),
       chart('Database size in use', perMember(samples => level(samples, 'inUse')), size),
       chart('Watchers', perMember(samples => level(samples, 'watchers')), count),
-      chart('Leader changes', perMember(samples => since0(level(samples, 'leaderChanges'))), count));
+      chart('Leader changes', perMember(samples => since0(level(samples, 'leaderChanges'))), count),
+    ];
   }
 
   function level(samples, column) {

@@ -1,7 +1,7 @@
 // Detects, formats and parses values as text, JSON, YAML or hex. Nothing here writes to the store.
 
 import { ask } from './api.js';
-import { fromHex, fromText, toBase64, toHex, toText } from './bytes.js';
+import { toBase64, toHex, toText } from './bytes.js';
 import { describe, encryptionOf, isObject } from './kubernetes.js';
 
 export const kinds = [['text', 'Text'], ['json', 'JSON'], ['yaml', 'YAML'], ['hex', 'Hex']];
@@ -84,16 +84,20 @@ export async function read(bytes, kind) {
   return { text };
 }
 
-/** Returns the editor's initial content: the stored text, or hex digits. */
-export const editable = (bytes, kind) => kind === 'hex' ? toHex(bytes).replace(/(.{64})/g, '$1\n').replace(/(..)(?=.)/g, '$1 ').replace(/ \n ?/g, '\n') : toText(bytes) ?? '';
+/** What Copy takes of a value that is shown in this format, and what it then tells the user. */
+export function copyOf(bytes, kind) {
+  const [object, text] = [kind === 'kubernetes' ? describe(bytes) : null, kind === 'hex' ? null : toText(bytes)];
+  return object !== null ? { text: object, what: 'Copied the decoded fields. Only Hex has every byte.' }
+    : text !== null ? { text, what: 'Copied' }
+      : { text: toHex(bytes), what: `Copied all ${bytes.length} bytes as hex digits` };
+}
 
-/** Validates edited text and encodes it; returns { bytes, fault }. */
-export async function parse(text, kind) {
-  if (kind === 'hex') {
-    const bytes = fromHex(text);
-    return bytes ? { bytes } : { fault: 'Invalid hex: expected pairs of the digits 0 to 9 and a to f.' };
-  }
-  const bytes = fromText(text);
-  const fault = kind === 'json' ? jsonFault(text) : kind === 'yaml' ? (await ask('yaml', { value: toBase64(bytes) })).fault : null;
-  return fault ? { bytes, fault: `Invalid ${kind.toUpperCase()}: ${fault}` } : { bytes };
+/** Whether the text is JSON that formatJson and compactJson turn into each other without loss. */
+export const isCompactJson = text => /^[[{]/.test(text) && jsonFault(text) === null && compactJson(text) === text;
+
+/** Says why the bytes are not valid in this format; null if they are. */
+export async function faultOf(bytes, kind) {
+  const fault = kind === 'json' ? jsonFault(toText(bytes))
+    : kind === 'yaml' ? (await ask('yaml', { value: toBase64(bytes) })).fault : null;
+  return fault ? `Invalid ${kind.toUpperCase()}: ${fault}` : null;
 }

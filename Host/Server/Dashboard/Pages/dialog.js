@@ -1,74 +1,148 @@
 // Confirmation dialogs and error messages.
 
-import { ApiError, userName } from './api.js';
-import { button, h } from './dom.js';
+import { ApiError, askToSignIn, userName } from './api.js';
+import { button, h, notice } from './dom.js';
 
 const advice = [
   [/permission denied/, () => userName() ? `${userName()} lacks permission. Sign in as another user, or ask an administrator to grant a role.` : 'Sign in as a user with the required permission.'],
   [/authentication is not enabled/, () => 'Authentication is off, so you have full access without signing in.'],
+  [/invalid auth management/, () => 'While authentication is on, the user root must exist and have the role root.'],
   [/authentication failed/, () => 'Check the name and the password.'],
-  [/no leader/, () => 'The cluster has no leader, so writes fail. Start enough members to restore quorum.'],
+  [/no leader/, () => 'The cluster has no leader, so reads and writes fail. Start enough members to restore quorum.'],
   [/database space exceeded/, () => 'The storage quota is exceeded, or a standby has fenced the cluster. The Cluster page says which, and what to do.'],
   [/has been compacted/, () => 'This revision is no longer available. Choose a newer one.'],
   [/too many requests|too many/, () => 'The server is overloaded. Try again in a moment.'],
-  [/timed out|deadline/i, () => 'The request timed out; see the Cluster page for health. A write may still have been applied, so check before retrying.'],
+  [/timed out|deadline/i, () => 'The request timed out; see the Cluster page for health.'],
   [/re-configuration failed|unhealthy cluster/, () => 'The cluster rejects membership changes that risk quorum. Start all members, wait a few seconds and retry.'],
-  [/unreachable|not respond|connect|unavailable/i, () => 'Check that the members are running and reachable from the dashboard server. The page retries automatically.'],
+  [/dashboard server/, () => 'Check that the member or the command that serves this page is running.'],
+  [/WebSocket/, () => 'A proxy in front of the dashboard must pass on WebSockets and the Host header.'],
+  [/unreachable|not respond|connect|unavailable/i,
+    () => 'Check that the members are running and reachable from the dashboard server.'],
 ];
 
-export const adviceFor = message => advice.find(([pattern]) => pattern.test(message))?.[1]() ?? null;
+const adviceFor = message => advice.find(([pattern]) => pattern.test(message))?.[1]();
 
-/** Renders an error with advice and an optional retry button. */
+export const signInButton = then => button('Sign in', async () => await askToSignIn() && then?.(), { kind: 'primary' });
+
+/** Renders an error with advice. `again` repeats what has failed. */
 export function fault(failure, again) {
+  if (failure.needsSignIn) {
+    return h('div.fault', { role: 'alert' }, h('p', null, 'The cluster requires you to sign in.'), signInButton(again));
+  }
   const message = failure instanceof ApiError ? failure.message : `the page failed: ${failure.message}`;
-  return h('div.fault', { role: 'alert' }, h('strong', null, message), h('p', null, adviceFor(message)), again && button('Try again', again));
+  return h('div.fault', { role: 'alert' },
+    h('strong', null, message), h('p', null, adviceFor(message)), again && button('Try again', again));
 }
 
-/**
- * Shows a confirmation dialog, then runs the action. On failure the dialog stays open and shows the error. Fields are { name, label,
- * value, type, hint, required, choices }. Resolves to the action's result, or to undefined if cancelled. Without an action the dialog
- * is informational.
- */
-export function act({ title, about, fields = [], confirm, danger = false, run = null }) {
-  return new Promise(done => {
-    const refused = h('div', null);
-    const send = h(`button${danger ? '.danger' : '.primary'}`, { type: 'submit' }, confirm);
-    const form = h('form', { method: 'dialog', on: { submit } },
-      h('h2', { id: 'dialog-title' }, title),
-      h('div.about', null, about),
-      fields.map(field),
-      refused,
-      h('div.buttons', null, run && button('Cancel', () => close()), send));
-    const box = h('dialog', { 'aria-labelledby': 'dialog-title', on: { close: () => close() } }, form);
-    let result;
+/** The same for a change, which a lost response may hide. */
+export function faultOfChange(failure) {
+  const box = fault(failure);
+  if (/unreachable|timed out|deadline|connection|canceled|stopped/i.test(failure.message)) {
+    box.append(h('p', null, 'The change may or may not have been made, and is not repeated.'));
+  }
+  return box;
+}
 
-    async function submit(event) {
+/** What an action returns if its condition has failed. */
+export const outdated = Symbol('outdated');
+
+/**
+ * Runs an action on exactly the state that the user has confirmed. If that state no longer holds, nothing is done and
+ * the user is asked again.
+ */
+export async function runIfCurrent(read, shown, { run, isConditional }, values, isWanted = () => true) {
+  const holds = isConditional || JSON.stringify(await read()) === JSON.stringify(shown);
+  return holds && isWanted() ? await run(values) ?? true : outdated;
+}
+
+/** A dialog whose question does not depend on the cluster's state. */
+export const act = question => actOn(async () => null, () => question);
+
+let dialogs = 0;
+
+/**
+ * Reads a state, and shows the question for it: { title, about, fields, confirm, danger, run, isConditional }. Fields
+ * are { name, label, value, type, hint, required, choices }. Without `run` the dialog only informs. The state is read
+ * again before `run`, unless that is conditional by itself and returns `outdated`. On failure the dialog stays open.
+ * Resolves to the result of `run`, or to undefined if that has not succeeded.
+ */
+export function actOn(read, questionOf) {
+  const id = `dialog${++dialogs}`;
+  const { promise: closed, resolve: close } = Promise.withResolvers();
+  const box = h('dialog', { 'aria-labelledby': id, on: { close } });
+  let running;
+  document.body.append(box);
+  box.showModal();
+  draw({ title: 'Reading the current state\u2026' });
+  ask();
+  return closed.then(() => {
+    box.remove();
+    return running;
+  });
+
+  async function ask(hasChanged = false) {
+    try {
+      const state = await read();
+      draw(questionOf(state), state, hasChanged);
+    } catch (failure) {
+      draw({ title: 'Nothing was changed', about: fault(failure, () => ask(hasChanged)) });
+    }
+  }
+
+  function draw(question, state, hasChanged) {
+    const { title, about, fields = [], confirm = 'Close', danger, run } = question;
+    const refused = h('div', null);
+    const cancel = run && button('Cancel', () => box.close());
+    // The second half of a double click must not confirm a question that has only just appeared.
+    const click = event => event.detail > 1 && event.preventDefault();
+    const send = h(`button${danger ? '.danger' : '.primary'}`, { type: 'submit', on: { click } }, confirm);
+    const input = ({ target }) => target.matches('textarea') && form.toggleAttribute('data-unsaved', true);
+    const form = h('form', { on: { submit, input } },
+      h('h2', { id }, title),
+      hasChanged && h('p.verdict.warn', { role: 'alert' }, 'This has changed meanwhile, so nothing was done.'),
+      h('div.about', null, about),
+      fields.map(one => field(`${id}-${one.name}`, one)),
+      refused,
+      h('div.buttons', null, cancel, send));
+    box.toggleAttribute('data-stays', !!question.staysOpen);
+    box.replaceChildren(form);
+    (form.querySelector('input, textarea, select') ?? (hasChanged && cancel || send)).focus();
+
+    function submit(event) {
       event.preventDefault();
-      const values = Object.fromEntries(fields.map(({ name, type }) => [name, type === 'checkbox' ? form.elements[name].checked : form.elements[name].value]));
-      send.disabled = true;
-      try {
-        result = await run?.(values) ?? true;
-        close();
-      } catch (failure) {
-        refused.replaceChildren(fault(failure));
-      } finally {
-        send.disabled = false;
+      if (run) {
+        running = attempt();
+      } else {
+        box.close();
       }
     }
 
-    function close() {
-      box.remove();
-      done(result);
+    async function attempt() {
+      const values = Object.fromEntries(fields.map(({ name, type }) =>
+        [name, form.elements[name][type === 'checkbox' ? 'checked' : 'value']]));
+      send.disabled = true;
+      try {
+        const result = await runIfCurrent(read, state, question, values, () => box.open);
+        if (result !== outdated) {
+          form.removeAttribute('data-unsaved');
+          box.close();
+          return result;
+        }
+        if (box.open) {
+          await ask(true);
+        }
+      } catch (failure) {
+        refused.replaceChildren(faultOfChange(failure));
+        if (!box.open) {
+          notice(`${title}: ${failure.message}`, true);
+        }
+      }
+      send.disabled = false;
     }
-
-    document.body.append(box);
-    box.showModal();
-    (form.querySelector('input, textarea, select') ?? send).focus();
-  });
+  }
 }
 
-function field({ name, label, value = '', type = 'text', hint, required = false, choices, autocomplete = 'off' }) {
-  const id = `field-${name}`;
+function field(id, { name, label, value = '', type = 'text', hint, required = false, choices, autocomplete = 'off' }) {
   const common = { id, name, required, 'aria-describedby': hint && `${id}-hint` };
   if (type === 'checkbox') {
     return h('label.check', null, h('input', { ...common, type, checked: !!value }), ' ', label, hint && h('small', { id: `${id}-hint` }, hint));

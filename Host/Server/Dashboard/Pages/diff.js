@@ -1,25 +1,25 @@
 // Differences between two values, line by line.
 
 import { toText } from './bytes.js';
-import { formatJson, hexLines, jsonFault } from './content.js';
+import { formatJson, hexLines, isCompactJson } from './content.js';
 import { h } from './dom.js';
 import { describe } from './kubernetes.js';
 
 const cellsMax = 4_000_000;
 const around = 3;
+const shownMax = 2000;
 
-function linesOf(before, after) {
-  // The text of an object may omit bytes, so it is used only if it shows a difference.
+/** Both values as texts that differ if the bytes do, with a note if they may not show every difference. */
+function textsOf(before, after) {
   const objects = [before, after].map(bytes => bytes.length ? describe(bytes) : '');
   if (!objects.includes(null) && objects[0] !== objects[1]) {
-    return objects.map(text => text.split('\n'));
+    return { texts: objects, note: 'This compares the decoded fields, which shorten long ones.' };
   }
   const texts = [toText(before), toText(after)];
   if (texts.includes(null)) {
-    return [before, after].map(bytes => hexLines(bytes).split('\n'));
+    return { texts: [before, after].map(bytes => hexLines(bytes, Infinity)) };
   }
-  const areJson = texts.every(text => /^\s*[[{]/.test(text) && jsonFault(text) === null);
-  return texts.map(text => (areJson ? formatJson(text) : text).split('\n'));
+  return { texts: texts.every(isCompactJson) ? texts.map(formatJson) : texts };
 }
 
 /** Returns the diff as [[' ' | '-' | '+', line], ...]. */
@@ -64,15 +64,31 @@ function longest(old, fresh) {
   return result;
 }
 
-const names = { '-': 'removed: ', '+': 'added: ' };
+/** Returns { lines, notes }: the changed lines and those near them, with null for each stretch that is left out. */
+export function changesOf(before, after) {
+  const { texts, note } = textsOf(before, after);
+  const all = compareLines(...texts.map(text => text.split('\n')));
+  const near = all.map((_, i) => all.slice(Math.max(0, i - around), i + around + 1).some(([sign]) => sign !== ' '));
+  if (!near.includes(true)) {
+    return { lines: [], notes: ['There is no difference.'] };
+  }
+  const lines = all.flatMap(([sign, line], i) =>
+    near[i] ? [[sign, line.replaceAll('\r', '\u240d')]] : near[i - 1] || i === 0 ? [null] : []);
+  const rest = lines.length > shownMax && `The difference continues for ${lines.length - shownMax} more lines.`;
+  return { lines: lines.slice(0, shownMax), notes: [note, rest].filter(Boolean) };
+}
+
+const looks = { ' ': ['span'], '-': ['span.old', 'removed: '], '+': ['span.new', 'added: '] };
+
+function lineOf([sign, text]) {
+  const [tag, spoken] = looks[sign];
+  return h(tag, null, spoken && h('span.spoken', null, spoken), `${sign} ${text}\n`);
+}
 
 export function difference(before, after) {
-  const lines = compareLines(...linesOf(before, after));
-  if (lines.every(([sign]) => sign === ' ')) {
-    return h('p.note', null, 'There is no difference.');
-  }
-  const near = lines.map((_, i) => lines.slice(Math.max(0, i - around), i + around + 1).some(([sign]) => sign !== ' '));
-  return h('pre.diff', { tabindex: 0, 'aria-label': 'Differences' }, lines.map(([sign, line], i) => near[i]
-    ? h(`span${sign === '-' ? '.old' : sign === '+' ? '.new' : ''}`, null, names[sign] && h('span.spoken', null, names[sign]), `${sign} ${line}\n`)
-    : near[i - 1] || i === 0 ? h('span.gap', null, '\u22ef\n') : null));
+  const { lines, notes } = changesOf(before, after);
+  return h('div', null,
+    lines.length > 0 && h('pre.diff', { tabindex: 0, 'aria-label': 'Differences' },
+      lines.map(line => line ? lineOf(line) : h('span.gap', null, '\u22ef\n'))),
+    notes.map(text => h('p.note', null, text)));
 }

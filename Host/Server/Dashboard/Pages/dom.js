@@ -84,23 +84,14 @@ export const link = (text, href, properties) => h('a', { href, ...properties }, 
 /** Isolates stored text, so that right-to-left characters cannot reorder the surrounding text. */
 export const stored = text => h('bdi.stored', null, text);
 
+/** Lists the first items of a longer list, and says how many there are besides. */
+export const sample = (names, total = names.length, max = 20) => h('ul.sample', null,
+  names.slice(0, max).map(name => h('li', null, stored(name))),
+  total > max && h('li', null, `and ${total - max} more`));
+
 export function notice(text, isBad = false) {
   const place = document.getElementById('notices');
   const note = h(`p${isBad ? '.bad' : ''}`, null, text);
   place.append(note);
   setTimeout(() => note.remove(), isBad ? 10_000 : 5_000);
-}
-
-/** Runs a task now and then periodically until the signal aborts. Pauses while the tab is hidden. */
-export async function every(milliseconds, signal, task) {
-  while (!signal.aborted) {
-    await task();
-    await new Promise(done => {
-      const timer = setTimeout(done, milliseconds);
-      signal.addEventListener('abort', () => { clearTimeout(timer); done(); }, { once: true });
-    });
-    while (document.hidden && !signal.aborted) {
-      await new Promise(done => document.addEventListener('visibilitychange', done, { once: true }));
-    }
-  }
 }

@@ -1,12 +1,14 @@
 // The Keys page: a tree or a flat list.
 
 import { ApiError, askInParts, userName, v3 } from './api.js';
-import { compare, endOf, fromBase64, fromText, next, rangeOf, show, toBase64 } from './bytes.js';
-import { act, fault } from './dialog.js';
-import { add, button, h, link, notice, stored } from './dom.js';
+import { compare, endOf, fromBase64, next, rangeOf, show, toBase64, typedOver } from './bytes.js';
+import { actOn, fault, outdated } from './dialog.js';
+import { add, button, h, link, notice, sample, stored } from './dom.js';
 import { count, hex, many } from './format.js';
-import { reload, to } from './links.js';
+import { go, to } from './links.js';
+import { readAt } from './refresh.js';
 
+const none = new Uint8Array();
 const pageSize = 100;
 
 export default async function render(content, where, signal) {
@@ -19,15 +21,17 @@ export default async function render(content, where, signal) {
   const rows = h('tbody', null);
   const total = h('span.note', { role: 'status' });
   const more = h('div.buttons', null);
+  const { form, typed } = search(place);
   add(content,
     h('h1', { tabindex: -1 }, 'Keys'),
-    search(place),
+    form,
     place.isList ? null : path(place.prefix),
     h('div.buttons', null,
       link('Create a key', to('key', { new: '1', k: place.prefix }), { class: 'button' }),
       link('Watch live', to('watch', { prefix: place.prefix }), { class: 'button' }),
-      button('Delete these keys\u2026', () => removeAll(place), { kind: 'danger' }),
-      total),
+      button('Delete these keys\u2026', () => removeAll(typed()), { kind: 'danger' }),
+      total,
+      readAt()),
     h('div.scroll', { tabindex: 0, role: 'region', 'aria-label': 'List of keys' }, h('table.keys', null,
       h('thead', null, h('tr', null, ['Key', 'Modified at', 'Version', 'Lease'].map(name => h('th', { scope: 'col' }, name)))), rows)),
     more);
@@ -86,28 +90,36 @@ export default async function render(content, where, signal) {
   }
 }
 
-/** The search form: a prefix field and collapsible range fields. */
+/** The search form: a prefix, or a range in collapsible fields. `typed` returns the place that the fields name. */
 function search(place) {
   const prefix = h('input', { type: 'search', name: 'prefix', 'data-search': true, 'aria-label': 'Key prefix', placeholder: 'Prefix, such as /registry/pods/', value: show(place.prefix), autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off' });
   const from = h('input', { name: 'from', value: place.from ? show(place.from) : '', autocomplete: 'off', spellcheck: 'false' });
   const until = h('input', { name: 'to', value: place.to ? show(place.to) : '', autocomplete: 'off', spellcheck: 'false' });
-  // Keep the original bytes until the field is edited, because binary keys do not round-trip through their escaped text.
-  const typed = (input, before) => before && input.value === show(before) ? before : fromText(input.value);
-  const view = place.isList ? 'list' : '';
-  return h('form.search', { role: 'search', on: { submit } },
+  const form = h('form.search', { role: 'search', on: { submit, input } },
     prefix, h('button.primary', { type: 'submit' }, 'Show'),
     h('div.tabs', { role: 'group', 'aria-label': 'View' },
       link('Tree', to('keys', { prefix: place.prefix }), { 'aria-current': place.isList ? null : 'true' }),
       link('List', to('keys', { prefix: place.prefix, view: 'list' }), { 'aria-current': place.isList ? 'true' : null })),
     h('details', { open: !!(place.from || place.to) }, h('summary', null, 'Range'),
       h('label', null, 'from ', from), h('label', null, ' to (exclusive) ', until)));
+  return { form, typed };
+
+  // A prefix and a range exclude each other, so the one that is typed clears the other.
+  function input({ target }) {
+    for (const other of target === prefix ? [from, until] : [prefix]) {
+      other.value = '';
+    }
+  }
+
+  function typed() {
+    return from.value || until.value
+      ? { from: typedOver(place.from ?? none, from.value), to: typedOver(place.to ?? none, until.value), view: 'list' }
+      : { prefix: typedOver(place.prefix, prefix.value), view: place.isList ? 'list' : '' };
+  }
 
   function submit(event) {
     event.preventDefault();
-    const isRange = from.value || until.value;
-    location.hash = to('keys', isRange
-      ? { from: typed(from, place.from), to: typed(until, place.to), view: 'list' }
-      : { prefix: typed(prefix, place.prefix), view });
+    go(to('keys', typed()));
   }
 }
 
@@ -198,30 +210,42 @@ async function allowed(signal) {
           : link(`${show(key)} to ${show(end)}`, to('keys', { from: key, to: end }))))));
 }
 
+function nameOf({ prefix, from, to: until }) {
+  const code = key => h('code', null, stored(show(key)));
+  return prefix?.length ? ['All keys that begin with ', code(prefix)]
+    : prefix ? h('strong', null, 'All keys of the store')
+      : ['All keys', from.length > 0 && [' from ', code(from)], until.length > 0 && [' before ', code(until)]];
+}
+
 async function removeAll(place) {
   const [from, end] = boundsOf(place);
   const range = { key: toBase64(from), range_end: toBase64(end) };
-  const { kvs = [], count: number = 0 } = await v3('kv/range', { ...range, limit: 20, keys_only: true });
-  if (Number(number) === 0) {
-    notice('There is nothing to delete.');
-    return;
-  }
-  const answer = await act({
+  const read = () => v3('kv/range', { ...range, limit: 20, keys_only: true });
+  const answer = await actOn(read, ({ kvs, count: number, header }) => !kvs ? { title: 'There are no such keys' } : {
     title: `Delete ${many(number, 'key')}`,
-    about: [h('p', null, 'The keys are deleted immediately. Their values remain in each key\u2019s history until the next compaction.'),
-      h('ul.sample', null, kvs.map(kv => h('li', null, stored(show(fromBase64(kv.key))))), number > kvs.length && h('li', null, `and ${count(number - kvs.length)} more`))],
+    about: [
+      h('p', null, nameOf(place), ' will be deleted. Each key\u2019s history has its value until the next compaction.'),
+      sample(kvs.map(kv => show(fromBase64(kv.key))), Number(number)),
+    ],
     fields: [{ name: 'number', label: `To confirm, type the number of keys: ${number}`, required: true }],
     confirm: `Delete ${many(number, 'key')}`,
     danger: true,
+    isConditional: true,
     run: async values => {
-      if (values.number.replace(/\s/g, '') !== String(number)) {
+      if (values.number.replace(/\s/g, '') !== number) {
         throw new ApiError(`type ${number} to confirm`, 3, 400);
       }
-      return v3('kv/deleterange', range);
+      // The comparison holds for a range if it holds for every key in it: none is newer than the question.
+      const newer = String(BigInt(header.revision) + 1n);
+      const { succeeded, responses } = await v3('kv/txn', {
+        compare: [{ ...range, target: 'CREATE', result: 'LESS', create_revision: newer }],
+        success: [{ request_delete_range: range }],
+      });
+      return succeeded ? responses[0].response_delete_range : outdated;
     },
   });
   if (answer) {
     notice(`${many(answer.deleted ?? 0, 'key')} deleted`);
-    reload();
+    go(to('keys', place));
   }
 }

@@ -27,3 +27,12 @@ export function here() {
 
 /** Re-renders the current page. */
 export const reload = () => window.dispatchEvent(new HashChangeEvent('hashchange'));
+
+/** Shows a page afresh, even if it is the current one. */
+export function go(hash) {
+  const before = location.hash;
+  location.hash = hash;
+  if (location.hash === before) {
+    reload();
+  }
+}

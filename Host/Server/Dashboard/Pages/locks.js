@@ -4,9 +4,10 @@
 import { ask, v3 } from './api.js';
 import { fromBase64, show, toBase64 } from './bytes.js';
 import { button, h, link, stored } from './dom.js';
-import { count, hex, span } from './format.js';
+import { count, hex, many, span } from './format.js';
 import { revoke } from './leases.js';
 import { to } from './links.js';
+import { keepFilled } from './refresh.js';
 
 const leasesMax = 500;
 const keysAtOnce = 100;
@@ -15,15 +16,19 @@ export default async function render(content, where, signal) {
   content.append(
     h('h1', { tabindex: -1 }, 'Locks and elections'),
     h('p.note', null, 'The first in the queue holds the lock or leads; the others wait in this order.'));
-  const page = await ask('leases', { limit: leasesMax }, signal);
-  const groups = groupsOf(await placesOf(page.leases, signal));
-  if (groups.length === 0) {
-    content.append(h('div.empty', null, h('p', null, 'No active locks or elections.'), h('p', null, 'Try ', h('code', null, 'etcdctl lock my-lock'), ' in a shell.')));
-  }
-  content.append(...groups.map(group));
-  if (page.next) {
-    content.append(h('p.note', null, `Only the first ${count(leasesMax)} of ${count(page.total)} leases were scanned.`));
-  }
+  await keepFilled(content, signal, async () => {
+    const { leases, total, next } = await ask('leases', { limit: leasesMax }, signal);
+    const groups = groupsOf(await placesOf(leases, signal));
+    const unseen = (next ? total - leases.length : 0) + leases.filter(({ lease }) => !lease).length;
+    return [
+      unseen > 0 && h('p.verdict.warn', null,
+        `Holders and waiters may be missing: ${count(unseen)} of ${many(total, 'lease')} were not scanned. `,
+        next ? `This page scans ${leasesMax}.` : 'You may not read their keys.'),
+      groups.map(group),
+      groups.length + unseen === 0 && h('div.empty', null, h('p', null, 'No active locks or elections.'),
+        h('p', null, 'Try ', h('code', null, 'etcdctl lock my-lock'), ' in a shell.')),
+    ];
+  });
 }
 
 /** Finds the lock and election keys among the leases' keys and reads their values and create revisions. */
@@ -61,11 +66,11 @@ function groupsOf(places) {
 
 function group({ name, queue }) {
   const isElection = queue.some(({ kv }) => kv.value);
-  return h('section.card', null,
+  return h('section.card', { 'data-key': toBase64(name) },
     h('h2', null, stored(show(name)), ' ', h('span.badge', null, isElection ? 'election' : 'lock')),
-    h('ol.queue', null, queue.map(({ ID, key, kv, ttl }, i) => h('li', null,
+    h('ol.queue', null, queue.map(({ ID, kv, ttl }, i) => h('li', { 'data-key': ID },
       h(`span.badge${i === 0 ? '.good' : ''}`, null, i > 0 ? 'waiting' : isElection ? 'leader' : 'lock holder'), ' ',
       kv.value && h('strong', null, stored(show(fromBase64(kv.value).subarray(0, 200)))), ' ',
       link(`lease ${hex(ID)}`, to('leases', { id: hex(ID) })), h('span.note', null, ` expires in ${span(ttl)} unless renewed `),
-      button(i === 0 ? 'Force release\u2026' : 'Remove waiter\u2026', () => revoke(ID, [key]), { kind: 'danger' })))));
+      button(i === 0 ? 'Force release\u2026' : 'Remove waiter\u2026', () => revoke(ID), { kind: 'danger' })))));
 }

@@ -1,8 +1,8 @@
 // The Usage page: what fills the quota, and which clients cause the load.
 
-import { ask } from './api.js';
+import { ask, refusesToken } from './api.js';
 import { fromBase64, fromText, show, toBase64 } from './bytes.js';
-import { fault } from './dialog.js';
+import { fault, signInButton } from './dialog.js';
 import { h, link, stored } from './dom.js';
 import { count, many, quotaUse, size } from './format.js';
 import { to } from './links.js';
@@ -21,10 +21,9 @@ const clientColumns = [requests, ['In/s', 'in', 'received_bytes_per_second', siz
 
 export default async function render(content, where, signal) {
   const query = { prefix: where.bytes('prefix'), sort: where.text('sort'), all: where.text('all') };
-  const state = h('div', null);
-  content.append(h('h1', { tabindex: -1 }, 'Usage'), state);
+  content.append(h('h1', { tabindex: -1 }, 'Usage'));
   const request = { prefix: toBase64(query.prefix), sort: query.sort, limit: query.all ? rowsMax : undefined };
-  await keepFilled(state, signal, async () => view(await ask('usage', request, signal), query), explain);
+  await keepFilled(content, signal, async () => view(await ask('usage', request, signal), query), { explain });
 }
 
 function explain(failure) {
@@ -42,7 +41,8 @@ function view(usage, query) {
         usage.v2_bytes >= 1024 && `${size(usage.v2_bytes)} by v2 keys`),
       fact('Requests/s', rate(usage.addresses.total.requests_per_second), `${many(usage.members.length, 'member')}, last 10 s`),
       fact('Watchers', count(usage.addresses.total.watchers))),
-    h('div', null, usage.errors.map(error => h('p.note.bad', null, 'Not included: ', stored(error)))),
+    h('div', null, usage.errors.map(error => h('p.note.bad', null, 'Not included: ', stored(error))),
+      usage.errors.some(refusesToken) && h('p', null, signInButton())),
     h('h2', null, 'By prefix'),
     path(query),
     table('Prefix', prefixColumns, usage.prefixes, query, row => prefixName(row, query), total.live_bytes + total.history_bytes),

@@ -1,29 +1,30 @@
 // The v2 keys page, for clusters that serve the v2 API. Its keyspace is separate from v3's.
 
 import { v2 } from './api.js';
-import { act, fault } from './dialog.js';
-import { add, button, h, link, notice, stored } from './dom.js';
-import { count, moment, size } from './format.js';
-import { reload, to } from './links.js';
+import { act, actOn } from './dialog.js';
+import { add, button, h, link, notice, sample, stored } from './dom.js';
+import { withEndingsOf } from './draft.js';
+import { count, many, moment, size } from './format.js';
+import { go, to } from './links.js';
+import { readAt } from './refresh.js';
 
-const escape = path => path.split('/').map(encodeURIComponent).join('/');
+const get = async (path, fields) => (await v2('GET', path, { sorted: 'true', quorum: 'true', ...fields })).node;
 
-export default async function render(content, where, signal) {
+export default async function render(content, where) {
   const path = where.text('path') || '/';
   add(content, h('h1', { tabindex: -1 }, 'v2 keys'), crumbs(path));
-  let node;
   try {
-    ({ node } = await v2('GET', escape(path), { sorted: 'true' }));
+    const node = await get(path);
+    add(content, node.dir ? folder(node, path) : leaf(node, path));
   } catch (failure) {
-    if (signal.aborted) {
-      return;
+    if (failure.status !== 404) {
+      throw failure;
     }
-    add(content, failure.status === 404 && failure.code === 0
-      ? h('div.empty', null, h('p', null, 'This cluster does not serve the v2 API.'), h('p', null, 'Start its members with --enable-v2 if you need it. etcd 3.6 and later do not support it.'))
-      : fault(failure, reload));
-    return;
+    add(content, h('div.empty', null, failure.code ? [h('p', null, 'This key does not exist.'), readAt()] : [
+      h('p', null, 'This cluster does not serve the v2 API.'),
+      h('p', null, 'Start its members with --enable-v2 if you need it. etcd 3.6 and later do not support it.'),
+    ]));
   }
-  add(content, ...node.dir ? folder(node, path) : leaf(node, path));
 }
 
 function crumbs(path) {
@@ -34,7 +35,8 @@ function crumbs(path) {
 
 const folder = ({ nodes = [] }, path) => [
   h('div.buttons', null, button('Create a key\u2026', () => create(path)),
-    path !== '/' && button('Delete this folder\u2026', () => remove(path, { recursive: 'true' }, `${count(nodes.length)} entries and their children will be deleted.`), { kind: 'danger' })),
+    path !== '/' && button('Delete this folder\u2026', () => remove(path), { kind: 'danger' }),
+    readAt()),
   nodes.length === 0 ? h('div.empty', null, h('p', null, 'This folder is empty.')) : h('div.scroll', { tabindex: 0, role: 'region', 'aria-label': 'List of keys' }, h('table', null,
     h('thead', null, h('tr', null, ['Key', 'Modified at', 'Size', 'Expires'].map(name => h('th', { scope: 'col' }, name)))),
     h('tbody', null, nodes.map(node => h('tr', null,
@@ -45,38 +47,54 @@ const folder = ({ nodes = [] }, path) => [
 ];
 
 const leaf = (node, path) => [
-  h('div.buttons', null, button('Edit\u2026', () => edit(node, path), { kind: 'primary' }),
-    button('Delete\u2026', () => remove(path, { prevIndex: node.modifiedIndex }, 'The v2 API keeps no history: the value cannot be restored.'), { kind: 'danger' })),
+  h('div.buttons', null, button('Edit\u2026', () => edit(path), { kind: 'primary' }),
+    button('Delete\u2026', () => remove(path), { kind: 'danger' }),
+    node.expiration && h('span.note', null, 'Expires at ', moment(node.expiration)),
+    readAt()),
   h('pre.value', { tabindex: 0 }, node.value || h('span.note', null, 'The value is empty.')),
 ];
 
-async function change(question, next) {
-  if (await act(question)) {
+async function change(dialog, path) {
+  if (await dialog) {
     notice('Done');
-    location.hash = next;
-    reload();
+    go(to('v2', { path }));
   }
 }
 
-const create = path => change({
+const create = path => change(act({
   title: 'Create a key',
   fields: [{ name: 'name', label: 'Name', required: true, hint: 'Slashes create folders.' }, { name: 'value', label: 'Value', type: 'textarea' }, { name: 'ttl', label: 'TTL in seconds', type: 'number', hint: 'Leave empty for no expiry.' }],
   confirm: 'Create',
-  run: ({ name, value, ttl }) => v2('PUT', escape(`${path}/${name}`.replace(/\/+/g, '/')), { value, prevExist: 'false', ...(ttl && { ttl }) }),
-}, to('v2', { path }));
+  run: ({ name, value, ttl }) =>
+    v2('PUT', `${path}/${name}`.replace(/\/+/g, '/'), { value, prevExist: 'false', ...(ttl && { ttl }) }),
+}), path);
 
-const edit = (node, path) => change({
+/** Replaces the value of an unchanged key. A write without a TTL would remove it, so it states what is left. */
+export async function rewrite({ key, value, modifiedIndex }, edited) {
+  const { ttl } = await get(key);
+  const expiry = ttl !== undefined && { ttl: Math.max(ttl, 1) };
+  return v2('PUT', key, { value: withEndingsOf(value, edited), prevIndex: modifiedIndex, ...expiry });
+}
+
+const edit = path => change(actOn(() => get(path), node => ({
   title: 'Edit',
   about: 'Saving fails if another client has modified the key.',
   fields: [{ name: 'value', label: 'Value', type: 'textarea', value: node.value }],
   confirm: 'Save',
-  run: ({ value }) => v2('PUT', escape(path), { value, prevIndex: node.modifiedIndex }),
-}, to('v2', { path }));
+  isConditional: true,
+  run: ({ value }) => rewrite(node, value),
+})), path);
 
-const remove = (path, fields, about) => change({
+const leavesOf = ({ dir, nodes = [], key, modifiedIndex }) => dir ? nodes.flatMap(leavesOf) : [{ key, modifiedIndex }];
+
+const remove = path => change(actOn(async () => leavesOf(await get(path, { recursive: 'true' })), leaves => ({
   title: `Delete ${path}`,
-  about,
+  about: [
+    h('p', null, `${many(leaves.length, 'key')} will be deleted. The v2 API keeps no history to restore a value from.`),
+    sample(leaves.map(({ key }) => key)),
+  ],
   confirm: 'Delete',
   danger: true,
-  run: () => v2('DELETE', escape(path), fields),
-}, to('v2', { path: path.replace(/\/[^/]*$/, '') || '/' }));
+  run: () => v2('DELETE', path,
+    leaves[0]?.key === path ? { prevIndex: leaves[0].modifiedIndex } : { recursive: 'true' }),
+})), path.replace(/\/[^/]*$/, '') || '/');

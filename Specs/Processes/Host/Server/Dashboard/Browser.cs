@@ -25,6 +25,7 @@ public sealed class Browser : IAsyncLifetime
     private static readonly Lazy<Task<IBrowser>> Shared = new(LaunchAsync);
 
     private readonly ConcurrentQueue<string> _faults = new();
+    private IBrowserContext? _context;
     private IPage? _page;
 
     /// <summary>Null if a browser is installed.</summary>
@@ -41,6 +42,7 @@ public sealed class Browser : IAsyncLifetime
     /// <summary>Navigates the window to a dashboard page at this address.</summary>
     public async Task<IPage> OpenAsync(string address, string page = "", string scheme = "http", int width = 1280)
     {
+        await CloseTabsAsync();
         _page ??= await NewPageAsync();
         await _page.SetViewportSizeAsync(width, Height);
 
@@ -49,6 +51,18 @@ public sealed class Browser : IAsyncLifetime
         await _page.GotoAsync($"{scheme}://{address}/dashboard/#/{page}");
         return _page;
     }
+
+    /// <summary>Opens a further tab. All tabs share the browser's connections, but each has its own sign-in.</summary>
+    public async Task<IPage> OpenTabAsync(string address, string page, string scheme = "http")
+    {
+        IPage tab = await NewPageAsync();
+        await tab.GotoAsync($"{scheme}://{address}/dashboard/#/{page}");
+        return tab;
+    }
+
+    public Task CloseTabsAsync()
+        => Task.WhenAll(_context?.Pages.Where(tab => tab != _page).ToArray()
+            .Select(static tab => tab.CloseAsync()) ?? []);
 
     /// <summary>Navigates the window to any page.</summary>
     public async Task<IPage> VisitAsync(string url)
@@ -60,9 +74,9 @@ public sealed class Browser : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        if (_page is not null)
+        if (_context is not null)
         {
-            await _page.Context.DisposeAsync();
+            await _context.DisposeAsync();
         }
     }
 
@@ -80,10 +94,13 @@ public sealed class Browser : IAsyncLifetime
 
     private async Task<IPage> NewPageAsync()
     {
-        IBrowser browser = await Shared.Value;
-        IBrowserContext context = await browser.NewContextAsync(new() { IgnoreHTTPSErrors = true });
-        context.SetDefaultTimeout(ResponseTimeout);
-        IPage page = await context.NewPageAsync();
+        if (_context is null)
+        {
+            _context = await (await Shared.Value).NewContextAsync(new() { IgnoreHTTPSErrors = true });
+            _context.SetDefaultTimeout(ResponseTimeout);
+        }
+
+        IPage page = await _context.NewPageAsync();
         page.PageError += (_, fault) => _faults.Enqueue(fault);
         page.Console += (_, message) =>
         {

@@ -43,13 +43,20 @@ public sealed class DashboardAccessSpec(Browser browser) : IClassFixture<Browser
 
         // etcd 3.4 lists users to anonymous clients, so only the keys page prompts for sign-in.
         await page.EvaluateAsync("location.hash = '#/keys'");
-        await SignInAsync(page, "alice", "pw");
+        await page.SignInAsync("alice", "pw");
+        await page.Button("Delete these keys\u2026").ClickAsync();
+        await Expect(page.Question()).ToContainTextAsync("alice lacks permission");
+        await page.Button("Close").ClickAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "everything under /app/" }).ClickAsync();
         await Expect(page.GetByText("No keys found.")).ToBeVisibleAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Watch live" }).ClickAsync();
+        await page.ShowsAsync("Watching for changes.");
 
         await page.GetByRole(AriaRole.Button, new() { Name = "Sign out alice" }).ClickAsync();
-        await SignInAsync(page, "root", "secret");
+        await page.SignInAsync("root", "secret");
         await page.GetByRole(AriaRole.Link, new() { Name = "Users", Exact = true }).ClickAsync();
+        await Expect(page.Button("Delete alice")).ToBeVisibleAsync();
+        await Expect(page.Button("Delete root")).ToHaveCountAsync(0);
         await RespondAsync(page, "Turn authentication off\u2026", "Turn off");
         await Expect(page.GetByText("Authentication is off")).ToBeVisibleAsync();
 
@@ -60,15 +67,6 @@ public sealed class DashboardAccessSpec(Browser browser) : IClassFixture<Browser
         await RespondAsync(page, "Delete alice", "Delete");
         await Expect(page.GetByText("alice")).ToHaveCountAsync(0);
         Assert.Empty(browser.Faults);
-    }
-
-    private static async Task SignInAsync(IPage page, string name, string password)
-    {
-        ILocator question = page.GetByRole(AriaRole.Dialog);
-        await question.GetByLabel("User").FillAsync(name);
-        await question.GetByLabel("Password").FillAsync(password);
-        await question.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
-        await Expect(page.GetByRole(AriaRole.Button, new() { Name = $"Sign out {name}" })).ToBeVisibleAsync();
     }
 
     /// <summary>Clicks a button, then fills in and confirms its dialog.</summary>

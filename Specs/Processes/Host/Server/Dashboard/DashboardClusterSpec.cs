@@ -36,9 +36,9 @@ public sealed class DashboardClusterSpec(Browser browser) : IClassFixture<Browse
             await lost.KillAsync();
             await Expect(page.GetByText($"{lost.Settings.Name} is unreachable")).ToBeVisibleAsync();
             await Expect(page.GetByText("The cluster cannot tolerate another failure.")).ToBeVisibleAsync();
-            ILocator advice = page.GetByRole(AriaRole.Link, new() { Name = "docs/operating/cluster.md" });
-            string link = await advice.EvaluateAsync<string>("link => link.href");
-            Assert.StartsWith("# ", await (await page.APIRequest.GetAsync(link)).TextAsync(), StringComparison.Ordinal);
+            await page.GetByRole(AriaRole.Link, new() { Name = "docs/operating/cluster.md#" }).First.ClickAsync();
+            await Expect(page.Locator("h2[data-wanted]")).ToBeInViewportAsync();
+            await page.GoBackAsync();
             await lost.StartAndWaitAsync();
             string after = beside is null ? "has restarted without an orderly stop" : "The cluster is healthy";
             await Expect(page.GetByText(after)).ToBeVisibleAsync();
@@ -76,6 +76,17 @@ public sealed class DashboardClusterSpec(Browser browser) : IClassFixture<Browse
         await question.GetByRole(AriaRole.Textbox).FillAsync(settings.Name);
         await ConfirmUntilAcceptedAsync(question, "Remove the member");
         await Expect(page.GetByText("1 of 1 voting member reachable.")).ToBeVisibleAsync();
+
+        await page.Button("Add a member\u2026").ClickAsync();
+        await question.GetByLabel("Peer URLs").FillAsync(MemberSettings.Alone(dir.Path, "third").PeerUrl);
+        await question.Button("Add").ClickAsync();
+        await question.Button("Done").ClickAsync();
+        ILocator remove = page.GetByRole(AriaRole.Row, new() { Name = "not started yet" }).Locator("button.danger");
+        string id = (await remove.GetAttributeAsync("aria-label"))!["Remove ".Length..];
+        await remove.ClickAsync();
+        await question.GetByRole(AriaRole.Textbox).FillAsync(id);
+        await ConfirmUntilAcceptedAsync(question, "Remove the member");
+        await Expect(page.GetByText($"{id} is removed", new() { Exact = true })).ToBeVisibleAsync();
     }
 
     /// <summary>Retries the dialog: the cluster rejects the change until the member has caught up and is healthy.</summary>

@@ -14,7 +14,7 @@ using static Microsoft.Playwright.Assertions;
 namespace ActorEtcd.Specs.Processes.Host.Server.Dashboard;
 
 /// <summary>Drives the dashboard in a real browser while other clients change the same keys.</summary>
-public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<Browser>
+public abstract partial class DashboardSpec(Browser browser, Desk desk) : IClassFixture<Browser>
 {
     /// <summary>Resolves when the page starts to change.</summary>
     private const string GoTo = """
@@ -44,6 +44,8 @@ public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<
     private static readonly string[] Pages = ["", "keys", "keys?view=list", "key?k=/axe/json", "watch", "leases", "locks", "access", "usage", "charts", "v2"];
 
     private string Address => desk.Address;
+
+    private OtherClient Other => new(desk.Server.Channel);
 
     [BrowserFact]
     public async Task Names_and_values_stay_text_whatever_they_contain()
@@ -177,10 +179,8 @@ public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<
     [BrowserFact]
     public async Task Changes_below_a_prefix_show_as_they_happen()
     {
-        IPage page = await browser.OpenAsync(Address, "leases");
-        Task<IRequest> watching = page.WaitForRequestAsync("**/v3/watch");
-        await page.GotoAsync($"http://{Address}/dashboard/#/watch?prefix=/live/");
-        await watching;
+        IPage page = await browser.OpenAsync(Address, "watch?prefix=/live/");
+        await page.ShowsAsync("Watching for changes.");
         await PutAsync("/live/door", "open");
         await PutAsync("/elsewhere", "x");
         await PutAsync("/live/door", "shut");
@@ -192,8 +192,8 @@ public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<
     [BrowserFact]
     public async Task Holder_of_a_lock_is_named_until_the_lock_is_taken_away()
     {
-        long first = await GrantAsync();
-        long second = await GrantAsync();
+        long first = await Other.GrantAsync();
+        long second = await Other.GrantAsync();
         await PutAsync("deploy/2024", "data", second);
         await PutAsync($"deploy/{first:x}", "", first);
         await PutAsync($"deploy/{second:x}", "", second);
@@ -253,6 +253,14 @@ public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<
         var alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = status.Header.MemberId, Alarm = AlarmType.Nospace };
         await desk.Server.Channel.UntilDoneAsync(EtcdMethods.Alarm, alarm);
         await Expect(page.GetByText("NOSPACE on default.")).ToBeVisibleAsync();
+
+        // Deleting keys is the way out of a full store.
+        IPage keys = await browser.OpenTabAsync(Address, "keys?prefix=/compacted");
+        await keys.Button("Delete these keys\u2026").ClickAsync();
+        await keys.Question().GetByRole(AriaRole.Textbox).FillAsync("1");
+        await keys.Button("Delete 1 key").ClickAsync();
+        await keys.ShowsAsync("1 key deleted");
+
         alarm.MemberID = 7_770_000_042_000_000_001;
         await desk.Server.Channel.UntilDoneAsync(EtcdMethods.Alarm, alarm);
         await Expect(page.GetByText("A standby has fenced this cluster")).ToBeVisibleAsync();
@@ -316,18 +324,7 @@ public abstract class DashboardSpec(Browser browser, Desk desk) : IClassFixture<
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = confirmation, Exact = true }).ClickAsync();
     }
 
-    private async Task<long> PutAsync(string key, string value, long lease = 0)
-    {
-        var request = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value), Lease = lease };
-        return (await desk.Server.Channel.UntilDoneAsync(EtcdMethods.Put, request)).Header.Revision;
-    }
+    private Task<long> PutAsync(string key, string value, long lease = 0) => Other.PutAsync(key, value, lease);
 
-    private async Task<long> GrantAsync()
-        => (await desk.Server.Channel.UntilDoneAsync(EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = 3600 })).ID;
-
-    private async Task<string?> ValueAsync(string key)
-    {
-        RangeResponse found = await desk.Server.Channel.UntilDoneAsync(EtcdMethods.Range, new RangeRequest { Key = ByteString.CopyFromUtf8(key) });
-        return found.Kvs.SingleOrDefault()?.Value.ToStringUtf8();
-    }
+    private Task<string?> ValueAsync(string key) => Other.ValueAsync(key);
 }

@@ -21,13 +21,15 @@ public sealed class ForeignPageSpec(Browser browser) : IClassFixture<Browser>, I
         async ([member, metrics]) => {
           const post = (path, body, mode) => fetch(member + path, { method: 'POST', body, mode });
           const has = async (response, text) => (await (await response).text()).includes(text);
+          const opens = path => new Promise(end => Object.assign(
+            new WebSocket(member.replace('http', 'ws') + path),
+            { onopen: () => end(true), onerror: () => end(false) }));
           const ways = {
             gateway: () => has(post('/v3/kv/range', JSON.stringify({ key: btoa('password') })), btoa('secret')),
             v2: () => has(fetch(member + '/v2/members', { referrerPolicy: 'no-referrer' }), 'peerURLs'),
             metrics: () => has(fetch(metrics + '/metrics'), 'etcd_server'),
-            socket: () => new Promise(end => Object.assign(
-              new WebSocket(member.replace('http', 'ws') + '/v3/watch'),
-              { onopen: () => end(true), onerror: () => end(false) })),
+            socket: () => opens('/v3/watch'),
+            dashboard: () => location.origin === member ? Promise.resolve(false) : opens('/dashboard/v3/watch'),
           };
           await post('/v3/kv/put', JSON.stringify({ key: btoa('written'), value: btoa('page') }), 'no-cors');
           await post('/v2/keys/queue', new URLSearchParams({ value: 'page' }), 'no-cors');
