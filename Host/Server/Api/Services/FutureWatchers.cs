@@ -18,7 +18,8 @@ internal sealed class FutureWatchers(Func<long> storeRevision, Action report, Ti
 
     public void Add(long startRevision)
     {
-        if (startRevision > _start && IsFuture(startRevision))
+        // gRPC proxies, etcd's too, watch a revision that no cluster reaches, only to learn when the leader is lost.
+        if (startRevision > _start && startRevision < long.MaxValue / 2 && IsFuture(startRevision))
         {
             Volatile.Write(ref _start, startRevision);
             _timer ??= time.CreateTimer(_ => Tick(), null, Second, Second);

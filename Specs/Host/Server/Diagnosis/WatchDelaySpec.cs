@@ -33,6 +33,7 @@ public sealed class WatchDelaySpec
     [InlineData(11, 10, false, 0)]
     [InlineData(12, 11, false, 0)]
     [InlineData(12, 10, true, 0)]
+    [InlineData(long.MaxValue - 2, 10, false, 0)]
     public async Task Watcher_beyond_the_next_revision_is_reported_while_it_waits(
         long start, long laterRevision, bool isCanceled, int expected)
     {
