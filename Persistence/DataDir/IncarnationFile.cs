@@ -109,7 +109,7 @@ internal sealed class IncarnationFile : IIncarnationStore
     {
         if (table.Status == IncarnationStatus.Recovering && _status != table.Status)
         {
-            _data.MarkLogLost("a peer has seen this member with newer data");
+            _data.MarkLogLost(LostLogFile.Outdated);
         }
 
         Write(_data, table);

@@ -8,6 +8,9 @@ internal static class LostLogFile
 {
     public const string FileName = "lost-log";
 
+    /// <summary>The reason of a recovery that keeps the files, because they are a valid earlier state.</summary>
+    public const string Outdated = "a peer has seen this member with newer data";
+
     public static bool Exists(DataDirectory data) => data.Files.Exists(data.PathOf(FileName));
 
     // Release 0.1.0 quarantines the data at start if the first line is a positive number.

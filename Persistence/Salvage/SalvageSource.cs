@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
@@ -26,6 +27,11 @@ internal sealed record SalvageSource(string Member, string Wal)
     /// <summary>Whether the member had lost its log, and had not yet got it back from its peers.</summary>
     public bool WasRecovering
         => File.Exists(Path.Combine(Member, LostLogFile.FileName)) || ReadMetadata() is { HasLostLog: true };
+
+    /// <summary>Whether that recovery began only because a peer had seen newer files than these.</summary>
+    public bool IsOutdated => Path.Combine(Member, LostLogFile.FileName) is var marker && File.Exists(marker)
+        && Encoding.UTF8.GetString(Read(marker)).Contains(LostLogFile.Outdated, StringComparison.Ordinal)
+        && !HasOtherData;
 
     public IEnumerable<string> DataFiles => ManifestFiles.Concat(SegmentFiles).Concat(WalFiles);
 

@@ -23,6 +23,9 @@ internal sealed class MemberSalvage(
     /// <summary>Whether the caller compares the source with those of the other members.</summary>
     public bool IsCompared { get; init; }
 
+    /// <summary>Whether the source is a whole earlier state, and the caller reports what that lacks.</summary>
+    public bool IsOlderCopy { get; init; }
+
     /// <summary>Null unless the member is or was a standby's. The result is an ordinary cluster's.</summary>
     public StandbyState? Standby { get; private set; }
 
@@ -54,7 +57,7 @@ internal sealed class MemberSalvage(
         var hasHoles = Losses.Count > 0;
         var replayed = applier.Store.Revision;
         Losses.AddRange(replay.Losses);
-        var wasRecovering = source.WasRecovering;
+        var wasRecovering = source.WasRecovering && !IsOlderCopy;
         if (wasRecovering)
         {
             Losses.Add($"the member had not finished recovering its log from its peers; {Path.Combine(source.Member, "damaged-N")} may hold more");

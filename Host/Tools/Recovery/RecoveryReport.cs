@@ -83,6 +83,7 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
     {
         { Unusable: not null } => "unusable",
         { IsComplete: false } => "damaged",
+        { IsOutdated: true } => "outdated",
         { IsReplayed: false } => "not replayed",
         { IsTorn: true } => "torn",
         _ => "complete",

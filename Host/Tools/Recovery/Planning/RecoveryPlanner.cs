@@ -149,8 +149,9 @@ internal sealed class RecoveryPlanner
     /// <summary>Whether the source has the whole logs of a quorum, and so everything that was committed.</summary>
     private bool HasQuorumUpTo(SourceFacts source) => IsQuorum(WholeLogsIn(source), of: source);
 
-    private IEnumerable<MemberId> WholeLogsIn(SourceFacts source) =>
-        _sources.Where(other => !other.HasLostEnd && source.Covers(other)).Select(static other => other.Member);
+    private IEnumerable<MemberId> WholeLogsIn(SourceFacts source) => _sources
+        .Where(other => !other.HasLostEnd && !other.IsOutdated && source.Covers(other))
+        .Select(static other => other.Member);
 
     // Falling back to a complete source would silently drop the writes that only the damaged one has.
     private RecoveryPlan TakeLatest(SourceFacts furthest)
@@ -220,7 +221,12 @@ internal sealed class RecoveryPlanner
         var unseen = chosen.HasArbiter && !_request.IsEarlierState ? chosen.Voters.Except(seen) : [];
         var alone = unseen.Select(member => $"whatever member {member} wrote alone after that: this pair has an "
             + $"arbiter, so {chosen.Name} may be far behind. Use that member's directory too, if it still exists");
-        return new(chosen, reason) { Losses = [later, .. alone, .. chosen.Damage, .. others.OfType<string>()] };
+        var newer = _sources.Where(static one => one.IsOutdated).Select(static one => "whatever only the newer data "
+            + $"of member {one.Member} has: {one.Name} is an older copy. Use the newer directory, if it still exists");
+        return new(chosen, reason)
+        {
+            Losses = [later, .. alone, .. newer, .. chosen.Damage, .. others.OfType<string>()],
+        };
     }
 
     private string? LossOf(SourceFacts other, SourceFacts chosen)

@@ -90,6 +90,9 @@ internal sealed record SourceFacts(string Name, SourceKind Kind)
     /// <summary>Whether the only sign of a lost end is a last WAL record that looks like a torn write.</summary>
     public bool IsTorn { get; init; }
 
+    /// <summary>Whether a peer has seen its member with newer data, so that it counts towards no quorum.</summary>
+    public bool IsOutdated { get; init; }
+
     /// <summary>Why it cannot give the requested state, even with losses.</summary>
     public string? Unusable { get; init; }
 

@@ -7,6 +7,7 @@ using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Log;
 using ActorEtcd.Messages;
 using ActorEtcd.Persistence.Salvage;
+using ActorEtcd.Raft;
 using ActorEtcd.Store;
 using ActorEtcd.Wire;
 
@@ -37,6 +38,10 @@ internal sealed class DirectorySource : RecoverySource
             static (known, entry) => known.After(entry));
         var (term, index) = replay.Last;
         var committed = group.IsSoleVoter(self) ? index : Math.Min(log.CommitIndex, index);
+
+        // An emptied member that took itself for a founder is outdated too, but its log is no copy of anything.
+        var isOlderCopy = files.IsOutdated && term > RaftLog.BootstrapTerm;
+        var hasLostLog = files.WasRecovering && !isOlderCopy;
         Facts = Facts with
         {
             Log = new SourceLog(metadata?.ClusterId ?? 0, index == 0 ? null : terms, term, index, committed),
@@ -50,8 +55,9 @@ internal sealed class DirectorySource : RecoverySource
             Record = group.Epoch.Record,
             Origin = head?.Members.Origin,
             Damage = [.. store.AllSegments.Select(_segments.DefectOf).OfType<string>(), .. replay.Losses],
-            HasLostEnd = !replay.Losses.IsEmpty || replay.LooksTorn || files.WasRecovering,
-            IsTorn = replay is { LooksTorn: true, Losses.IsEmpty: true } && !files.WasRecovering,
+            HasLostEnd = !replay.Losses.IsEmpty || replay.LooksTorn || hasLostLog,
+            IsTorn = replay is { LooksTorn: true, Losses.IsEmpty: true } && !hasLostLog,
+            IsOutdated = isOlderCopy,
             Unusable = RefusalOfTime(target) is { } refusal && !MayBeStandby() ? refusal : null,
         };
         LastWriteIndex = files.HasOtherData || replay.LooksTorn ? null
@@ -84,7 +90,11 @@ internal sealed class DirectorySource : RecoverySource
     public override Task<Applier> ReplayAsync(
         Func<StateImport> newStore, RestoreTarget target, CancellationToken cancellation)
     {
-        var salvage = new MemberSalvage(_files, newStore(), _warn, _segments) { IsCompared = true };
+        var salvage = new MemberSalvage(_files, newStore(), _warn, _segments)
+        {
+            IsCompared = true,
+            IsOlderCopy = Facts.IsOutdated,
+        };
         var applier = salvage.Run();
         Facts = Facts with
         {

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Tools.Restore;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
+using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Specs.Host.Tools.Restore;
@@ -94,6 +95,22 @@ public sealed class DivergedSourceSpec : IDisposable
         Assert.Equal(damaged, DamagedIn(await RunAsync("--from", At("db"), "-wjson")));
     }
 
+    [Theory]
+    [InlineData(LostLogFile.Outdated, 2, false, "outdated")]
+    [InlineData(LostLogFile.Outdated, 1, false, "damaged")]
+    [InlineData(LostLogFile.Outdated, 2, true, "damaged")]
+    [InlineData("its data directory was empty", 2, false, "damaged")]
+    public async Task Directory_in_log_recovery_is_damaged_unless_it_is_only_an_older_copy(
+        string reason, long term, bool hasQuarantine, string status)
+    {
+        var source = WriteDirectory("m1", member: 1, "a|b", term);
+        await File.WriteAllTextAsync(At($"m1/member/{LostLogFile.FileName}"), $"0\n{reason}\n");
+        Directory.CreateDirectory(At(hasQuarantine ? "m1/member/damaged-1" : "m1/member"));
+        var result = await RunAsync(source, "-wjson", "--yes", "--data-dir", At("new"));
+        Assert.Equal(status, result.Report().GetProperty("sources")[0].GetProperty("status").GetString());
+        Assert.Equal(status == "outdated", result.ExitCode == 0);
+    }
+
     private static string DamagedIn(EtcdctlResult result) => string.Join(' ', result.Report()
         .GetProperty("sources").EnumerateArray()
         .Where(static source => source.GetProperty("status").ValueEquals("damaged"))
@@ -110,10 +127,10 @@ public sealed class DivergedSourceSpec : IDisposable
         _ => AppliedStore.Put("key", $"{sign}"),
     };
 
-    private static LogEntry[] EntriesOf(string commands, long first) =>
+    private static LogEntry[] EntriesOf(string commands, long first, long term = 1) =>
     [
         .. commands.Select((sign, at) =>
-            new LogEntry(first + at, 1, EntryKind.Command, CommandCodec.Encode(1, CommandOf(sign), null))),
+            new LogEntry(first + at, term, EntryKind.Command, CommandCodec.Encode(1, CommandOf(sign), null))),
     ];
 
     private string At(string name) => Path.Combine(_dir.Path, name);
@@ -122,7 +139,7 @@ public sealed class DivergedSourceSpec : IDisposable
         => [.. members.Split(' ').Select((commands, at) => WriteDirectory($"m{at + 1}", (ulong)at + 1, commands))];
 
     /// <returns>The flag that gives it as a source.</returns>
-    private string WriteDirectory(string name, ulong member, string commands)
+    private string WriteDirectory(string name, ulong member, string commands, long term = 1)
     {
         MemberImport.Create(new ImportPaths(At(name), null), Build, static _ => { });
         return $"--from={At(name)}";
@@ -140,7 +157,7 @@ public sealed class DivergedSourceSpec : IDisposable
             {
                 Members = members,
                 Index = CheckpointIndex,
-                Uncommitted = [.. EntriesOf(commands.Split('|')[1], CheckpointIndex + 1)],
+                Uncommitted = [.. EntriesOf(commands.Split('|')[1], CheckpointIndex + 1, term)],
             };
         }
     }

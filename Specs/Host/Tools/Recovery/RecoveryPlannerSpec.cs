@@ -325,6 +325,17 @@ public sealed class RecoveryPlannerSpec
         => AssertAsks("is damaged", Member(1, "aa") with { HasLostEnd = true }, Member(2, "aaa"));
 
     [Fact]
+    public void Quorum_of_older_copies_gives_the_newest_but_no_promise_of_all_writes()
+    {
+        SourceFacts[] copies =
+            [Member(1, "aa") with { IsOutdated = true }, Member(2, "aaa") with { IsOutdated = true }];
+        var plan = RecoveryPlanner.Plan(copies, new());
+        Assert.Equal(copies[1].Name, plan.Chosen?.Name);
+        Assert.StartsWith("any change after the end", plan.Losses[0], StringComparison.Ordinal);
+        Assert.Equal(2, plan.Losses.Count(static loss => loss.Contains("is an older copy", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void Chosen_member_of_a_pair_is_not_asked_for_again()
     {
         var holder = Member(1, "aaa") with { Record = 1, Voters = [new(1), new(2)], HasLostEnd = true };
