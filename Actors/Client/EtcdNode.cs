@@ -70,6 +70,9 @@ public sealed partial class EtcdNode
     /// <summary>Heartbeats that this leader sent late, since the start.</summary>
     public long LateHeartbeats => _running.Status.LateHeartbeats;
 
+    /// <inheritdoc cref="RaftStatusHolder.HeartbeatDelay"/>
+    internal TimeSpan HeartbeatDelay => _running.Status.HeartbeatDelay;
+
     /// <inheritdoc cref="RaftStatusHolder.ExpectsLeader"/>
     internal bool ExpectsLeader => _running.Status.ExpectsLeader;
 

@@ -28,8 +28,8 @@ internal static class ResourceProblems
 
     public static Problem FullVolume() => new(
         "the data volume is full, refusing writes that add data",
-        "enlarge the volume, or free space on it. If the store fills it, and no other files, delete keys and run "
-            + "'etcdctl compact'")
+        "enlarge the volume, or free space on it. If the store fills it, and no other files, run "
+            + "'etcdctl compact', and delete keys only if that frees too little")
     { Cause = $"{PutsRejected}. See [free space](../operating/space.md#free-space)" };
 
     public static Problem WalNearlyFull()

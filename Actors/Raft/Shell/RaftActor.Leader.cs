@@ -49,7 +49,7 @@ internal sealed partial class RaftActor
         if (since > 2 * _settings.HeartbeatInterval && !state.Configuration.IsSoleVoter(state.Id))
         {
             RaftCore.HeartbeatLate(state);
-            _status.CountLateHeartbeat();
+            _status.CountLateHeartbeat(since - _settings.HeartbeatInterval);
             _log.Warning(ResourceProblems.LateHeartbeat(
                 (long)since.TotalMilliseconds, (long)_settings.HeartbeatInterval.TotalMilliseconds).Line);
         }

@@ -20,6 +20,7 @@ internal sealed class RaftStatusHolder
     private volatile bool _isSendingCheckpoint;
     private volatile DiskHealth _disk;
     private long _lateHeartbeats;
+    private long _heartbeatDelayTicks;
 
     public RaftStatus Current
     {
@@ -61,6 +62,9 @@ internal sealed class RaftStatusHolder
     /// <summary>How often this member as the leader sent its heartbeats late, since the start.</summary>
     public long LateHeartbeats => Volatile.Read(ref _lateHeartbeats);
 
+    /// <summary>By how much they were late in all.</summary>
+    internal TimeSpan HeartbeatDelay => TimeSpan.FromTicks(Volatile.Read(ref _heartbeatDelayTicks));
+
     /// <summary>Called on the Raft actor's thread with the round trip of each heartbeat; must not block.</summary>
     public Action<MemberId, TimeSpan>? RoundTripMeasured { get; set; }
 
@@ -75,5 +79,9 @@ internal sealed class RaftStatusHolder
     internal void PublishMatches(IEnumerable<Progress> members) =>
         _matches = members.ToImmutableDictionary(static progress => progress.Id, static progress => progress.Match);
 
-    internal void CountLateHeartbeat() => Volatile.Write(ref _lateHeartbeats, _lateHeartbeats + 1);
+    internal void CountLateHeartbeat(TimeSpan delay)
+    {
+        Volatile.Write(ref _lateHeartbeats, _lateHeartbeats + 1);
+        Volatile.Write(ref _heartbeatDelayTicks, _heartbeatDelayTicks + delay.Ticks);
+    }
 }

@@ -8,34 +8,17 @@ namespace ActorEtcd.Host.Server.Diagnosis;
 internal static partial class AlarmFindings
 {
     public static IEnumerable<Finding> Of(ClusterReport cluster) => cluster.Responding
-        .SelectMany(AlarmsAt).Distinct()
-        .Select(alarm => FindingOf(cluster, alarm.Member, alarm.Type))
-        .DistinctBy(static finding => finding.Summary);
+        .SelectMany(AlarmsAt).Distinct().Select(alarm => FindingOf(cluster, alarm.Member, alarm.Type));
 
     private static Finding FindingOf(ClusterReport cluster, ulong id, string type)
     {
         MemberReport[] named = [.. cluster.Members.Where(member => id != 0 && member.Id == id)];
-        var summary = $"{type} on {(named is [var one] ? one.Name : $"member {new MemberId(id)}")}.";
-        if (named.Length == 0 && new AlarmMember(new MemberId(id), AlarmType.NoSpace).IsFence)
-        {
-            return new(
-                Cause.Fenced,
-                [],
-                "A standby has fenced this cluster for its promotion.",
-                $"the alarm of the made-up member {id} rejects writes");
-        }
-
-        return type == "NOSPACE"
-            ? new(
-                Cause.NoSpace,
-                named,
-                summary,
-                "the alarm is active, so all members reject puts")
-            : new(
-                Cause.Corrupt,
-                named,
-                summary,
-                "the alarm is active, so all members reject writes");
+        var summary = $"{type} on {(named is [_] ? Wording.Who : $"member {new MemberId(id)}")}.";
+        return named.Length == 0 && new AlarmMember(new MemberId(id), AlarmType.NoSpace).IsFence
+                ? new(Cause.Fenced, [], "A standby has fenced this cluster for its promotion.",
+                    $"the alarm of the made-up member {id} rejects writes")
+            : type == "NOSPACE" ? new(Cause.NoSpace, named, summary, "the alarm is active, so all members reject puts")
+            : new(Cause.Corrupt, named, summary, "the alarm is active, so all members reject writes");
     }
 
     private static IEnumerable<(ulong Member, string Type)> AlarmsAt(MemberReport member) => member.Status is { } status

@@ -20,11 +20,8 @@ internal static partial class Catalogue
         .. RowsOf(typeof(PeerProblems), static _ => AnyText),
     ];
 
-    public static string RemedyOf(Cause cause, bool isEtcd)
-    {
-        var row = FindingRow.All.First(row => row.Cause == cause);
-        return PlainText(isEtcd ? row.InEtcd ?? row.Remedy : row.Remedy);
-    }
+    public static string RemedyOf(FindingRow row, bool isEtcd)
+        => PlainText(isEtcd ? row.InEtcd ?? row.Remedy : row.Remedy);
 
     /// <returns>Null if no row has the line, or if the line gives its remedy itself.</returns>
     public static string? RemedyOf(string logLine)
@@ -52,7 +49,7 @@ internal static partial class Catalogue
     }
 
     /// <summary>A remedy as a sentence, followed by the pages that it links to.</summary>
-    public static string PlainText(string remedy)
+    private static string PlainText(string remedy)
     {
         var folder = new Uri("https://manual/docs/reference/");
         var pages = Link().Matches(remedy).Select(link => new Uri(folder, link.Groups["target"].Value))

@@ -18,10 +18,13 @@ internal enum Cause
     FullDisk,
     StalledDisk,
     Throttled,
+    Load,
     SlowDisk,
+    SlowFsyncs,
     Backlog,
     CutOff,
     LinkDown,
+    Paused,
     SlowLink,
     Arbiter,
     Recovering,
@@ -43,13 +46,9 @@ internal enum Cause
     NoTolerance,
     Restarted,
     RestartLoop,
-    SlowFsyncs,
-    Load,
-    Paused,
     Flapping,
     Refusals,
     ClientUrl,
-    Rejections,
     Errors,
     LostLog,
     Outage,
@@ -60,7 +59,6 @@ internal enum Cause
     Slow,
     LostLeases,
     IdleTimeout,
-    LockWaits,
     Unknown,
     StandbyDiverged,
     StandbyLoading,
@@ -76,7 +74,8 @@ internal enum Cause
     MixedReleases,
     LargeResponses,
     AbandonedLeases,
-    LongWaits,
+    LockWaits,
+    Rejections,
     RareFailures,
     DeadUrls,
 }
@@ -85,4 +84,10 @@ internal static class Causes
 {
     /// <summary>Whether a member cannot tell it from ordinary use, so that it is shown beside the verdict.</summary>
     public static bool IsNote(this Cause cause) => cause >= Cause.LargeResponses;
+
+    public static Verdict Severity(this Cause cause) => cause is Cause.SplitBrain or Cause.NoResponse or Cause.NoSpace
+        or (>= Cause.NoQuorum and <= Cause.Fenced) or Cause.NoReads
+        or (>= Cause.StandbyDiverged and <= Cause.StandbyPromoting)
+        ? Verdict.NotServing
+        : cause.IsNote() ? Verdict.Healthy : Verdict.AtRisk;
 }

@@ -1,16 +1,17 @@
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Raft.Health;
+using static ActorEtcd.Host.Server.Diagnosis.Wording;
 
 namespace ActorEtcd.Host.Server.Diagnosis;
 
 /// <summary>
-/// The faults of single members. ActorEtcd's members judge themselves, and say so in a gauge and to <c>safe-to-
-/// stop</c>.
-/// Those of etcd only export measurements.
+/// The faults of single members. ActorEtcd's members judge themselves, and say so in a gauge and to
+/// <c>safe-to-stop</c>. Those of etcd only export measurements.
 /// </summary>
 internal static class ConditionFindings
 {
-    private const string Sick = "actor_etcd_member_sick";
+    public const string Sick = "actor_etcd_member_sick";
+
     private const string Stages = "actor_etcd_backlog_bytes";
     private const string Committed = "etcd_server_proposals_committed_total";
     private const string Fsyncs = "etcd_disk_wal_fsync_duration_seconds";
@@ -23,6 +24,9 @@ internal static class ConditionFindings
     /// <summary>The share of its window from which a member slows writes down.</summary>
     private const double BacklogShareMax = 2.0 / 3;
 
+    /// <summary>In seconds. The date of a response is rounded, and may have been under way for a while.</summary>
+    private const double ClockOffsetMax = 30;
+
     /// <summary>As long as <c>safe-to-stop</c> waits. A number of entries would say little under load.</summary>
     private static readonly TimeSpan LagMax = TimeSpan.FromSeconds(1);
 
@@ -32,12 +36,19 @@ internal static class ConditionFindings
         new(Cause.StalledDisk, MemberReadiness.StalledDisk, "stalled_disk"),
         new(Cause.StalledDisk, Outage.Backlog.Phrase()!, "backlog"),
         new(Cause.SlowDisk, MemberReadiness.SlowDisk, "slow_disk") { Measured = SlowFsyncs },
-        new(Cause.Backlog, "cannot keep up with the writes", Reason: null) { Measured = Backlog },
-        new(Cause.Recovering, QuorumStanding.Recovering, Reason: null),
-        new(Cause.MemoryQuota, MemberReadiness.LacksMemory, Reason: null),
+        new(Cause.Backlog, "cannot keep up with the writes") { Measured = Backlog },
+        new(Cause.Recovering, QuorumStanding.Recovering, "recovering"),
+        new(Cause.MemoryQuota, MemberReadiness.LacksMemory),
         new(Cause.NoLeader, Outage.Isolated.Phrase()!, "isolated"),
         new(Cause.NoLeader, Outage.NoLeader.Phrase()!, "no_leader") { Measured = MissesLeader },
         new(Cause.Lagging, QuorumStanding.Lagging, "lagging") { Measured = Lag },
+        new(Cause.Clock, "has a clock that differs from this host's") { Measured = ClockOffset },
+        Gauge(Cause.BackupIncident, "actor_etcd_backup_incident", "has a backup with an open incident",
+            "the cluster was reverted or copied, or its backup has vanished"),
+        Gauge(Cause.AuthFile, "actor_etcd_auth_file_unapplied", "lacks the current auth file",
+            "it reports a file or password that is unusable or not applied, and its log says which"),
+        Gauge(Cause.NoFsync, "actor_etcd_unsafe_no_fsync", "can lose acknowledged writes in a power failure",
+            "it runs with --unsafe-no-fsync"),
     ];
 
     public static IEnumerable<Finding> Of(ClusterReport cluster) => cluster.Responding.SelectMany(member => Conditions
@@ -54,17 +65,21 @@ internal static class ConditionFindings
                 new(
                     Cause.PeerUrl,
                     [member],
-                    $"{member.Name} runs, but does not respond at its peer URL.",
+                    $"{Who} runs, but does not respond at its peer URL.",
                     $"new calls of its peers get no response from it{LinkFindings.UrlsOf(member)}"),
                 cluster.Responding.Where(peer => peer.Reaches(member) == false).Select(peer => (peer, member)))
-            : new Finding(
-                Cause.NotReady,
-                [member],
-                $"{member.Name} is not ready.",
-                $"safe-to-stop reports that it {readiness.Problem}");
+            : new(Cause.NotReady, [member], $"{Who} is not ready.", $"safe-to-stop says that it {readiness.Problem}");
 
     public static bool HasFullDisk(MemberReport member)
         => member.Value("actor_etcd_disk_full") == 1 || member.Reports("no space left on its disk");
+
+    private static Condition Gauge(Cause cause, string metric, string phrase, string evidence)
+        => new(cause, phrase) { Measured = (_, member) => member.Value(metric) == 1 ? evidence : null };
+
+    private static string? ClockOffset(ClusterReport cluster, MemberReport member)
+        => member.Metrics?.ClockOffset?.TotalSeconds is { } offset && Math.Abs(offset) > ClockOffsetMax
+            ? $"it is {Span(Math.Abs(offset))} {(offset > 0 ? "ahead" : "behind")}"
+            : null;
 
     // A quiet member writes into preallocated files, and notices a full volume only when it needs the next one.
     private static string? FullDisk(ClusterReport cluster, MemberReport member)
@@ -121,7 +136,7 @@ internal static class ConditionFindings
 
     /// <param name="Phrase">The member's own words, which follow its name.</param>
     /// <param name="Reason">Its label in the gauge; null if it has none.</param>
-    private sealed record Condition(Cause Cause, string Phrase, string? Reason)
+    private sealed record Condition(Cause Cause, string Phrase, string? Reason = null)
     {
         /// <summary>Returns other evidence, or null.</summary>
         public Func<ClusterReport, MemberReport, string?>? Measured { get; init; }
@@ -130,10 +145,11 @@ internal static class ConditionFindings
         {
             var isSick = Reason is not null && member.Metrics?.Value(Sick, "reason", Reason) == 1;
             var isSaid = cluster.ReadinessOf(member) is { } said && (said.Problem == Phrase || said.Warning == Phrase);
-            var evidence = Measured?.Invoke(cluster, member)
-                ?? (isSick ? $"it reports {Sick}{{reason=\"{Reason}\"}}" : null)
-                ?? (isSaid ? "it reports this to safe-to-stop" : null);
-            return evidence is null ? null : new(Cause, [member], $"{member.Name} {Phrase}.", evidence);
+            var evidence = Measured?.Invoke(cluster, member) ?? (isSick || isSaid ? "it reports this itself" : null);
+            var finding = evidence is null ? null : new Finding(Cause, [member], $"{Who} {Phrase}.", evidence);
+            return Cause == Cause.Recovering && QuorumFindings.HasLostData(cluster)
+                ? finding?.ExplainedBy(FindingRow.LostQuorum)
+                : finding;
         }
     }
 }

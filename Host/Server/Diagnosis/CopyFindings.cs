@@ -27,32 +27,16 @@ internal static class CopyFindings
     {
         foreach (var member in cluster.Responding)
         {
-            if (member.Value("actor_etcd_backup_incident") == 1)
-            {
-                yield return new(
-                    Cause.BackupIncident,
-                    [member],
-                    "The cluster was reverted or copied, or its backup has vanished.",
-                    $"{member.Name} reports an open incident");
-            }
-
             var (age, failures) = (member.Value(BackupAge) ?? 0, member.Value("actor_etcd_backup_failures_total") ?? 0);
             if (age > (failures > 0 ? FailingBackupAgeMax : BackupAgeMax))
             {
-                yield return new(
-                    Cause.BackupBehind,
-                    [member],
-                    $"The backup is {Span(age)} behind.",
-                    $"{member.Name} uploads it; failed operations since its start: {(long)failures}");
+                var evidence = $"{member.Name} uploads it; failed operations since its start: {(long)failures}";
+                yield return new(Cause.BackupBehind, [member], $"The backup is {Span(age)} behind.", evidence);
             }
 
             if (BackupAgeOf(cluster) is not null && !member.IsLearner && member.Value(BackupEnabled) == 0)
             {
-                yield return new(
-                    Cause.BackupMissing,
-                    [member],
-                    $"{member.Name} has no backup URL.",
-                    "other members have one");
+                yield return new(Cause.BackupMissing, [member], $"{Who} has no backup URL.", "other members have one");
             }
         }
     }
@@ -60,37 +44,18 @@ internal static class CopyFindings
     private static IEnumerable<Finding> OfStandby(ClusterReport cluster)
     {
         var lag = StandbyLagOf(cluster);
-        if (lag is not null && cluster.Highest("actor_etcd_standby_diverged") > 0)
-        {
-            yield return new(
-                Cause.StandbyDiverged,
-                [],
-                "This standby has diverged from its source.",
-                "it has stopped following, and may have the only copy of some writes");
-        }
-        else if (cluster.Highest("actor_etcd_standby_loading") > 0)
-        {
-            yield return new(
-                Cause.StandbyLoading,
-                [],
-                "This standby has not finished its first copy.",
-                "it rejects reads until then");
-        }
-        else if (cluster.Highest("actor_etcd_standby_promoting") > 0)
-        {
-            yield return new(
-                Cause.StandbyPromoting,
-                [],
-                "A promotion of this standby is running or unfinished.",
-                "it accepts no writes yet, and its source may be fenced");
-        }
-        else if (lag is > StandbyLagMax and var seconds)
-        {
-            yield return new(
-                Cause.StandbyBehind,
-                [],
-                $"This standby is {Span(seconds)} behind its source.",
-                "it has not had all of the source's revisions for that long");
-        }
+        return lag is not null && cluster.Highest("actor_etcd_standby_diverged") > 0
+                ? [new(Cause.StandbyDiverged, [], "This standby has diverged from its source.",
+                    "it has stopped following, and may have the only copy of some writes")]
+            : cluster.Highest("actor_etcd_standby_loading") > 0
+                ? [new(Cause.StandbyLoading, [], "This standby has not finished its first copy.",
+                    "it rejects reads until then")]
+            : cluster.Highest("actor_etcd_standby_promoting") > 0
+                ? [new(Cause.StandbyPromoting, [], "A promotion of this standby is running or unfinished.",
+                    "it accepts no writes yet, and its source may be fenced")]
+            : lag is > StandbyLagMax and var seconds
+                ? [new(Cause.StandbyBehind, [], $"This standby is {Span(seconds)} behind its source.",
+                    "it has not had all of the source's revisions for that long")]
+            : [];
     }
 }

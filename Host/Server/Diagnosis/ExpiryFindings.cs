@@ -18,8 +18,7 @@ internal static class ExpiryFindings
     {
         foreach (var member in cluster.Members.Where(Silences))
         {
-            var summary = $"A certificate of {member.Name} has expired.";
-            yield return new(Cause.CertificateExpired, [member], summary, member.Error);
+            yield return new(Cause.CertificateExpired, [member], $"A certificate of {Who} has expired.", member.Error);
         }
 
         foreach (var member in cluster.Responding)
@@ -40,7 +39,7 @@ internal static class ExpiryFindings
                 yield return new(
                     worst.IsFatal ? Cause.CertificateExpired : Cause.CertificateExpiring,
                     [member],
-                    $"A certificate of {member.Name} {(worst.IsFatal ? "has expired" : "needs renewal")}.",
+                    $"A certificate of {Who} {(worst.IsFatal ? "has expired" : "needs renewal")}.",
                     string.Join(", ", all.Select(static file => file.Evidence)));
             }
         }

@@ -11,9 +11,21 @@ internal sealed class Findings
     public Findings(ClusterReport cluster)
     {
         Cluster = cluster;
-        var found = Of(cluster).OrderBy(static one => one.Cause).Select(Completed)
-            .ToLookup(static one => one.Cause.IsNote());
-        (All, Notes) = ([.. found[false]], [.. found[true]]);
+        List<Finding> found = [];
+        foreach (var finding in Finding.Merged(Of(cluster)).OrderBy(static one => one.Cause))
+        {
+            var cause = found.Find(one => one.Cause != finding.Cause && one.Explains(finding, cluster.Leader));
+            found.Add(finding with
+            {
+                Root = cause?.Root ?? cause,
+                Next = SpaceFindings.OddLimit(cluster, finding) + finding.Next
+                    + Catalogue.RemedyOf(finding.Row, cluster.IsEtcd),
+                Logged = [.. LogLine.About(cluster, finding)],
+            });
+        }
+
+        Notes = found.FindAll(static one => one.Cause.IsNote());
+        All = found[..^Notes.Count];
     }
 
     public ClusterReport Cluster { get; }
@@ -27,7 +39,7 @@ internal sealed class Findings
     /// <summary>Symptoms of the last hour that are too old or too rare to affect the verdict.</summary>
     public IEnumerable<string> Earlier => SymptomFindings.Earlier(Cluster);
 
-    public Verdict Verdict => All.Select(static finding => finding.Severity).DefaultIfEmpty().Max();
+    public Verdict Verdict => All.Select(static finding => finding.Cause.Severity()).DefaultIfEmpty().Max();
 
     /// <summary>"unknown", the cause of the member's first finding, what else it lacks, or "healthy".</summary>
     public string StateOf(MemberReport member) => !member.Responds ? Wording.Label(Cause.Unknown)
@@ -52,7 +64,8 @@ internal sealed class Findings
         {
             json.WriteStartObject();
             json.WriteString("cause", Wording.Label(finding.Cause));
-            json.WriteString("severity", Wording.Label(finding.Severity));
+            json.WriteString("severity", Wording.Label(finding.Cause.Severity()));
+            json.WriteString("effect_of", finding.Root is { } root ? Wording.Label(root.Cause) : null);
             Write(json, "members", finding.Members.Select(static member => member.Name));
             json.WriteString("summary", finding.Summary);
             json.WriteString("evidence", finding.Evidence);
@@ -92,18 +105,20 @@ internal sealed class Findings
         [
             .. ReachFindings.Of(cluster), .. LinkFindings.Of(cluster), .. ConditionFindings.Of(cluster),
             .. PairFindings.Of(cluster), .. QuorumFindings.Of(cluster), .. SpaceFindings.Of(cluster),
-            .. AlarmFindings.Of(cluster), .. CopyFindings.Of(cluster), .. SetUpFindings.Of(cluster),
+            .. AlarmFindings.Of(cluster), .. CopyFindings.Of(cluster), .. MixedReleases(cluster),
             .. ExpiryFindings.Of(cluster), .. UrlFindings.Of(cluster),
         ];
         causes = [.. causes, .. ConditionFindings.Unexplained(cluster, causes)];
         return causes.Concat(SymptomFindings.Of(cluster, causes));
     }
 
-    private Finding Completed(Finding finding) => finding with
+    private static IEnumerable<Finding> MixedReleases(ClusterReport cluster)
     {
-        Next = finding.Next.Length > 0
-            ? Catalogue.PlainText(finding.Next)
-            : finding.First + Catalogue.RemedyOf(finding.Cause, Cluster.IsEtcd),
-        Logged = [.. LogLine.About(Cluster, finding)],
-    };
+        var groups = cluster.Responding.Where(static one => one.Program is not null).GroupBy(static one => one.Program)
+            .OrderBy(static group => group.Count()).ToArray();
+        var evidence = string.Join("; ", groups.Select(static group => $"{group.Key} at {Wording.Names(group)}"));
+        return groups is [var rarest, _, ..]
+            ? [new(Cause.MixedReleases, [.. rarest], "The members run different releases.", evidence)]
+            : [];
+    }
 }

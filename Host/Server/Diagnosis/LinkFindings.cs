@@ -74,7 +74,7 @@ internal static class LinkFindings
         if (members.Length > 0)
         {
             yield return new(
-                Cause.PeerFlags,
+                QuorumFindings.HasMoved(cluster) ? FindingRow.MovedQuorum : Cause.PeerFlags,
                 members,
                 $"The peer flags of {Names(members)} give another address or scheme than the member list.",
                 string.Join("; ", members.Select(static one => $"peers do not reach {one.Name}{UrlsOf(one)}")));
@@ -125,25 +125,25 @@ internal static class LinkFindings
             [.. running.Where(member => running.Length > 2 && PeersOf(member).All(peer => IsDown(member, peer)))];
         foreach (var member in cutOff)
         {
-            var evidence = $"it runs, but its links to {Names(PeersOf(member))} are down{UrlsOf(member)}";
+            var evidence = $"{member.Name} runs, but its links to {Names(PeersOf(member))} are down{UrlsOf(member)}";
             yield return Explained(
-                new(Cause.CutOff, [member], $"{member.Name} is cut off from its peers.", evidence),
+                new(Cause.CutOff, [member], $"{Who} is cut off from its peers.", evidence),
                 PeersOf(member).SelectMany(peer => new[] { (member, peer), (peer, member) }));
         }
 
         MemberReport[] rest = [.. running.Except(cutOff)];
-        foreach (var (index, one) in rest.Index())
+        (MemberReport From, MemberReport To)[] down =
+        [
+            .. rest.SelectMany((one, index) => rest.Skip(index + 1).Where(other => IsDown(one, other))
+                .Select(other => one.Reaches(other) == false ? (one, other) : (other, one))),
+        ];
+        if (down.Length > 0)
         {
-            foreach (var other in rest.Skip(index + 1).Where(other => IsDown(one, other)))
-            {
-                var (from, to) = one.Reaches(other) == false ? (one, other) : (other, one);
-                var finding = new Finding(
-                    Cause.LinkDown,
-                    [one, other],
-                    $"The link between {one.Name} and {other.Name} is down.",
-                    $"both run, but {from.Name} gets no response from {to.Name}{UrlsOf(to)}");
-                yield return Explained(finding, [(from, to)]);
-            }
+            MemberReport[] ends = [.. rest.Where(one => down.Any(link => link.From == one || link.To == one))];
+            var summary = down is [_] ? $"The link between {Names(ends)} is down." : $"Links of {Who} are down.";
+            var evidence = down.Select(
+                static link => $"{link.From.Name} gets no response from {link.To.Name}{UrlsOf(link.To)}");
+            yield return Explained(new(Cause.LinkDown, ends, summary, string.Join("; ", evidence)), down);
         }
     }
 
@@ -161,21 +161,14 @@ internal static class LinkFindings
         MemberReport[] peers = [.. cluster.Responding.Where(peer => peer != leader && !IsDown(leader, peer))];
         (MemberReport Peer, string Evidence)[] slow =
             [.. from peer in peers let evidence = EvidenceOf(peer) where evidence is not null select (peer, evidence)];
-        if (slow.Length > 1 && slow.Length == peers.Length)
+        if (slow.Length > 0)
         {
-            yield return new(
-                Cause.SlowLink,
-                [leader, .. peers],
-                $"All links of the leader {leader.Name} are slow.",
-                string.Join("; ", slow.Select(static one => $"to {one.Peer.Name}, {one.Evidence}")),
-                FindingRow.SlowLeader.Remedy);
-            yield break;
-        }
-
-        foreach (var (peer, evidence) in slow)
-        {
-            yield return new(
-                Cause.SlowLink, [peer, leader], $"The link between {leader.Name} and {peer.Name} is slow.", evidence);
+            MemberReport[] ends = [.. slow.Select(static one => one.Peer)];
+            var its = $"the leader {leader.Name}";
+            var evidence = string.Join("; ", slow.Select(static one => $"to {one.Peer.Name}, {one.Evidence}"));
+            yield return ends.Length > 1 && ends.Length == peers.Length
+                ? new(FindingRow.SlowLeader, [leader, .. ends], $"All links of {its} are slow.", evidence)
+                : new(Cause.SlowLink, [.. ends, leader], About(ends, $"{Who} has a slow link to {its}."), evidence);
         }
 
         string? EvidenceOf(MemberReport peer)

@@ -46,11 +46,11 @@ internal static class PairFindings
         let reporters = Reporters(cluster, sign.Reason)
         where reporters.Length > 0
         select new Finding(
-            sign.Cause,
+            new(sign.Cause, Meaning: "", $"[{RemedyOf(sign.Reason)}](../operating/arbiter.md)"),
             reporters,
             $"{reporters[0].Name} {sign.Phrase}.",
-            $"{Gauge} is {sign.Reason.Label()} at {Wording.Names(reporters)}{Details(reporters[0])}",
-            $"[{RemedyOf(sign.Reason)}](../operating/arbiter.md)")).DistinctBy(static finding => finding.Cause);
+            $"the reason is {sign.Reason.Label()} at {Wording.Names(reporters)}{Details(reporters[0])}"))
+        .DistinctBy(static finding => finding.Cause);
 
     public static bool ContinuesAlone(MemberReport member)
         => member.Metrics?.Value(Gauge, "reason", PairReason.HeldHere.Label()) == 1;

@@ -17,30 +17,23 @@ internal static class QuorumFindings
             yield break;
         }
 
-        if (cluster.Leader is { } leader
-            && (leader.Value("actor_etcd_writes_stalled") == 1 || leader.Reports(StallMonitor.Problem)))
+        var stall = cluster.Leader is { } leader
+            && (leader.Value("actor_etcd_writes_stalled") == 1 || leader.Reports(StallMonitor.Problem))
+                ? $"the leader {leader.Name} has applied none for several seconds"
+            : cluster.Responding.FirstOrDefault(IsStuck) is { } stuck && HasCommittedNothing(cluster)
+                ? $"proposals wait at {stuck.Name}, and none was committed between two samples"
+            : null;
+        if (stall is not null)
         {
-            yield return new(
-                Cause.WritesStalled,
-                [],
-                "Writes are stalled.",
-                $"the leader {leader.Name} has applied none for several seconds");
-        }
-        else if (cluster.Responding.FirstOrDefault(IsStuck) is { } stuck && HasCommittedNothing(cluster))
-        {
-            var evidence = $"proposals wait at {stuck.Name}, and none was committed between two samples";
-            yield return new(Cause.WritesStalled, [], "Writes are stalled.", evidence);
+            yield return new(Cause.WritesStalled, [], "Writes are stalled.", stall);
         }
 
         MemberReport[] running = [.. voters.Where(voter => voter.Responds || cluster.PeersReach(voter))];
         MemberReport[] full = [.. running.Where(ConditionFindings.HasFullDisk)];
         if (full.Length > 0 && running.Length - full.Length < quorum)
         {
-            yield return new(
-                Cause.NoDiskSpace,
-                [],
-                "The cluster rejects puts.",
-                $"the quorum needs the full disk of {Names(full)}");
+            var evidence = $"the quorum needs the full disk of {Names(full)}";
+            yield return new(Cause.NoDiskSpace, [], "The cluster rejects puts.", evidence);
         }
 
         var ready = running.Count(voter => cluster.ReadinessOf(voter) is not { Ready: false });
@@ -63,6 +56,17 @@ internal static class QuorumFindings
         "Members of this cluster have separate quorums, and each side can accept writes.",
         string.Join("; ", cluster.Sides.Select(Describe)));
 
+    /// <summary>Whether so many voters have left their listed peer URLs that the list cannot be changed.</summary>
+    public static bool HasMoved(ClusterReport cluster) => !cluster.HasQuorum
+        && cluster.Voters.Count(static one => one.Value(LinkFindings.FlagsMetric) != 1) < cluster.Quorum;
+
+    /// <summary>Whether so many voters have lost data that their recovery never ends.</summary>
+    public static bool HasLostData(ClusterReport cluster)
+        => !cluster.HasLeader && cluster.Voters.Count(IsRecovering) >= cluster.Quorum;
+
+    private static bool IsRecovering(MemberReport member)
+        => member.Metrics?.Value(ConditionFindings.Sick, "reason", "recovering") == 1;
+
     // ActorEtcd says so itself.
     private static bool IsStuck(MemberReport member) => !member.IsActorEtcd && member.HasLeader
         && member.Value(Pending) > 0 && member.Earlier?.Value(Pending) > 0;
@@ -81,9 +85,6 @@ internal static class QuorumFindings
     private static Finding NoQuorum(ClusterReport cluster)
     {
         var responding = cluster.Voters.Count(static voter => voter.Responds);
-        MemberReport[] emptied =
-            [.. cluster.Voters.Where(static one => one.Value("actor_etcd_started_in_log_recovery") == 1)];
-        var losses = emptied.Length > 0 ? $"; {Names(emptied)} started in log recovery" : "";
         var evidence = $"responding voters: {responding} of {cluster.Voters.Count}; the quorum is {cluster.Quorum}";
 
         // One member of a pair can continue alone.
@@ -91,27 +92,22 @@ internal static class QuorumFindings
         MemberReport[] unasked = [.. cluster.Voters.Where(static voter => !voter.Responds && !voter.IsAsked)];
         if (unasked.Length >= enough)
         {
-            return new(
-                Cause.Unknown,
-                [],
-                $"The members that respond have no quorum, but {Names(unasked)} may serve without them.",
-                evidence,
-                FindingRow.UnaskedQuorum.Remedy);
+            var summary = $"The members that respond have no quorum, but {Names(unasked)} may serve without them.";
+            return new(FindingRow.UnaskedQuorum, [], summary, evidence);
         }
 
         // Even a refused connection may come from a firewall.
         MemberReport[] unseen = [.. cluster.Voters.Where(static voter => !voter.Responds)];
-        var caution = unseen.Length >= enough
-            ? $"First run 'actor-etcd diagnose' beside {Names(unseen)}, which may serve behind a broken network. "
-            : "";
-        return new(
-            Cause.NoQuorum,
-            [],
-            "The members that respond have no quorum, and accept no writes.",
-            evidence + losses,
-            responding - emptied.Length >= cluster.Quorum ? FindingRow.QuorumApart.Remedy : "")
+        var way = HasLostData(cluster) ? FindingRow.LostQuorum
+            : HasMoved(cluster) ? FindingRow.MovedQuorum
+            : responding - cluster.Voters.Count(IsRecovering) >= cluster.Quorum ? FindingRow.QuorumApart
+            : Cause.NoQuorum;
+        var row = way with { Cause = Cause.NoQuorum };
+        return new(row, [], "The members that respond have no quorum, and accept no writes.", evidence)
         {
-            First = caution,
+            Next = unseen.Length >= enough && way != FindingRow.QuorumApart
+                ? $"First run 'actor-etcd diagnose' beside {Names(unseen)}, which may serve behind a broken network. "
+                : "",
         };
     }
 }

@@ -25,7 +25,7 @@ internal static class ReachFindings
         var errors = string.Join("; ", cluster.Members.Select(static member => member.Error));
         return cluster.Members.Any(static one => TlsFailure.IsRefusal(one.Error) && !ExpiryFindings.Silences(one))
             ? [new(Cause.Handshake, [], "TLS fails between this command and the endpoints.", errors)]
-            : [new(Cause.NoResponse, cluster.Members, "No member responds.", errors) { First = HintFor(errors) }];
+            : [new(Cause.NoResponse, cluster.Members, "No member responds.", errors) { Next = HintFor(errors) }];
     }
 
     public static IEnumerable<Finding> Of(ClusterReport cluster)
@@ -44,12 +44,8 @@ internal static class ReachFindings
         // A silent member may be behind any silent endpoint, and has a finding of its own.
         if (cluster.EndpointErrors.Count > 0 && cluster.Members.All(static member => member.Responds))
         {
-            yield return new(
-                Cause.Unreachable,
-                [],
-                "All members respond, but not every endpoint leads to one.",
-                string.Join("; ", cluster.EndpointErrors),
-                FindingRow.DeadEndpoint.Remedy);
+            var errors = string.Join("; ", cluster.EndpointErrors);
+            yield return new(FindingRow.DeadEndpoint, [], "Not every endpoint leads to a member.", errors);
         }
 
         bool IsExplained(MemberReport member)
@@ -63,7 +59,7 @@ internal static class ReachFindings
             }
             else if (member.Error.Length > 0)
             {
-                yield return new(Cause.Unknown, [member], $"{member.Name} is known only in part.", member.Error);
+                yield return new(Cause.Unknown, [member], $"{Who} is known only in part.", member.Error);
             }
         }
     }
@@ -84,15 +80,14 @@ internal static class ReachFindings
         return stranger switch
         {
             { HasItsId: true, ListedAs: { } member } => new(
-                Cause.OtherCluster,
+                FindingRow.OtherClusterId,
                 [member],
-                $"{member.Name} has another cluster id than its peers, so they refuse each other.",
-                $"{stranger.Endpoint} responds with its member id, but for another cluster",
-                FindingRow.OtherClusterId.Remedy),
+                $"{Who} has another cluster id than its peers, so they refuse each other.",
+                $"{stranger.Endpoint} responds with its member id, but for another cluster"),
             { ListedAs: { } member } => new(
                 Cause.OtherCluster,
                 [member],
-                $"The host of {member.Name} serves another cluster, so clients may write to two.",
+                $"The host of {Who} serves another cluster, so clients may write to two.",
                 $"the other members list {stranger.Endpoint} as {member.Name}, but it responds for another cluster"),
             { IsRelated: true } => new(
                 Cause.OtherCluster,
@@ -100,25 +95,17 @@ internal static class ReachFindings
                 summary,
                 "it responds as a member, but is not listed, or another process has its member id"),
             _ => new(
-                Cause.OtherCluster,
-                [],
-                summary,
-                "it responds with another cluster id, or knows none of these members",
-                FindingRow.UnrelatedEndpoint.Remedy),
+                FindingRow.UnrelatedEndpoint, [], summary, "it has another cluster id, or knows none of these members"),
         };
     }
 
     private static Finding Silent(ClusterReport cluster, MemberReport member)
     {
-        var summary = $"{member.Name} is unreachable.";
+        var summary = $"{Who} is unreachable.";
         if (member.Listed is { Name: "" })
         {
-            return new(
-                Cause.Unreachable,
-                [member],
-                summary,
-                $"it was added at {string.Join(',', member.Listed.PeerURLs)}, and has not joined yet",
-                FindingRow.NotJoined.Remedy);
+            var evidence = $"it was added at {string.Join(',', member.Listed.PeerURLs)}, and has not joined yet";
+            return new(FindingRow.NotJoined, [member], summary, evidence);
         }
 
         // Peers without a quorum may be the ones that are cut off.
@@ -127,31 +114,30 @@ internal static class ReachFindings
         var isMissed = cluster.HasQuorum && !isReached && witnesses.Any(static peer => peer.HasLeader);
         if (!member.IsAsked && !isMissed)
         {
-            return new(Cause.Unknown, [member], $"{member.Name} was not asked.", member.Error);
+            return new(Cause.Unknown, [member], $"{Who} was not asked.", member.Error);
         }
 
         if (TlsFailure.IsRefusal(member.Error))
         {
-            return new(Cause.Handshake, [member], $"TLS fails between this command and {member.Name}.", member.Error);
+            return new(Cause.Handshake, [member], $"TLS fails between this command and {Who}.", member.Error);
         }
 
         if (isReached && cluster.ReadinessOf(member)?.Problem == MemberReadiness.Silent)
         {
             return new(
-                Cause.Unreachable,
+                FindingRow.AcceptsNothing,
                 [member],
-                $"{member.Name} keeps its links, but responds to no new connection.",
-                $"{member.Error}; new calls of its peers get no response either",
-                FindingRow.AcceptsNothing.Remedy);
+                $"{Who} keeps its links, but responds to no new connection.",
+                $"{member.Error}; new calls of its peers get no response either");
         }
 
         var errors = member.Error.Split("; ");
         if (isReached)
         {
-            summary = $"{member.Name} runs, but does not respond at its client URL.";
+            summary = $"{Who} runs, but does not respond at its client URL.";
             var apart = new Finding(Cause.Unknown, [member], summary, $"{member.Error}; its peers reach it")
             {
-                First = HintFor(member.Error) is { Length: > 0 } hint
+                Next = HintFor(member.Error) is { Length: > 0 } hint
                     ? hint
                     : "Check its '--listen-client-urls', '--advertise-client-urls' and limit of open files. ",
             };
@@ -161,11 +147,8 @@ internal static class ReachFindings
         }
 
         var either = member.IsAsked ? " either" : "";
-        var finding = new Finding(
-            Cause.Unreachable,
-            [member],
-            summary,
-            witnesses.Length == 0 ? member.Error : $"{member.Error}; {Names(witnesses)} cannot reach it{either}");
+        var missed = witnesses.Length == 0 ? "" : $"; {Names(witnesses)} cannot reach it{either}";
+        var finding = new Finding(Cause.Unreachable, [member], summary, member.Error + missed);
 
         // The caller's own path may be at fault, so the dials of the peer port must agree, as far as they are known.
         string[] dials =
@@ -174,7 +157,7 @@ internal static class ReachFindings
             .. witnesses.Select(peer => LinkFindings.LastFailedDial(peer, member)?.Text).OfType<string>(),
         ];
         return dials.Length == 0 ? finding
-            : dials.All(IsRefused) ? finding.ExplainedBy(FindingRow.Exited, cluster.IsEtcd)
+            : dials.All(IsRefused) ? finding.ExplainedBy(FindingRow.Exited)
             : dials.All(IsUnanswered) ? finding.ExplainedBy(FindingRow.HostSilent)
             : finding;
     }

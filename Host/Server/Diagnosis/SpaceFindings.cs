@@ -19,6 +19,27 @@ internal static class SpaceFindings
             static one => one.Value("process_open_fds") / one.Value("process_max_fds")),
     ];
 
+    /// <summary>The sign is a part of the evidence, where a cause has several settings.</summary>
+    private static readonly (Cause Cause, string Sign, string Metric, string Name)[] Settings =
+    [
+        (Cause.Quota, "", "etcd_server_quota_backend_bytes", "'--quota-backend-bytes'"),
+        (Cause.MemoryQuota, "", "actor_etcd_memory_quota_bytes", "memory limit"),
+        (Cause.OpenFiles, "", "process_max_fds", "limit of open files"),
+        (Cause.Refusals, "connections", "actor_etcd_client_connections_limit", "'--max-client-connections'"),
+        (Cause.Refusals, "streams", "actor_etcd_client_streams_limit", "'--max-client-streams'"),
+        (Cause.Refusals, "watchers", "actor_etcd_client_watchers_limit", "'--max-client-watchers'"),
+        (Cause.Refusals, "bytes", "actor_etcd_client_buffered_bytes_limit", "'--max-client-buffer-bytes'"),
+    ];
+
+    /// <summary>The first step if a limit is reached only where it is far lower than at another member.</summary>
+    public static string? OddLimit(ClusterReport cluster, Finding finding) => (
+        from setting in Settings
+        where setting.Cause == finding.Cause && finding.Evidence.Contains(setting.Sign, StringComparison.Ordinal)
+        let best = cluster.Members.MaxBy(one => one.Value(setting.Metric))
+        where finding.Members.All(one => one.Value(setting.Metric) / best.Value(setting.Metric) <= ShareMax)
+        select About(finding.Members, $"{Who} has a lower {setting.Name} than {best.Name}, so first make them equal. "))
+        .FirstOrDefault();
+
     public static IEnumerable<Finding> Of(ClusterReport cluster) =>
         from limit in Limits
         let full = cluster.Responding.Where(limit.IsNear).OrderByDescending(limit.ShareOf).ToArray()

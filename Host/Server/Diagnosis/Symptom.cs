@@ -16,6 +16,7 @@ internal sealed record Symptom(Cause Cause, int RepeatsMin, string Summary, para
     public const string AcceptFailuresMetric = "actor_etcd_accept_failures_total";
     public const string LostLinesMetric = "actor_etcd_lost_log_lines_total";
     public const string ThrottledMetric = "actor_etcd_cpu_throttled_seconds_total";
+    public const string HeartbeatDelayMetric = "actor_etcd_heartbeat_delay_seconds_total";
     public const string SlowFsyncsMetric = "actor_etcd_slow_fsyncs_total";
 
     private const string StartsMetric = "grpc_server_started_total";
@@ -33,7 +34,7 @@ internal sealed record Symptom(Cause Cause, int RepeatsMin, string Summary, para
     public static readonly Symptom RestartLoop =
         new(Cause.RestartLoop, 1, "keeps being stopped and started") { LastsFor = Span };
 
-    public static readonly Symptom Pause = new(Cause.Paused, 3, "has missed its own deadlines");
+    public static readonly Symptom Pause = new(Cause.Paused, 3, "lacks CPU or keeps standing still");
 
     public static readonly Symptom BriefPause =
         new(Cause.Paused, 5, Pause.Summary) { Label = "briefly_paused", IsOnlyReason = true };
@@ -58,16 +59,13 @@ internal sealed record Symptom(Cause Cause, int RepeatsMin, string Summary, para
 
     /// <summary>Its repeats add up over the members.</summary>
     public static readonly Symptom LockWaits =
-        new(Cause.LockWaits, 3, "has clients that keep giving up their wait for a lock that another holds");
+        new(Cause.LockWaits, 3, "has clients that keep giving up their wait for a lock or an election");
 
     public static readonly Symptom LargeResponses =
         new(Cause.LargeResponses, 1, "has sent responses of over 4 MiB, which gRPC clients reject by default");
 
     public static readonly Symptom AbandonedLeases =
         new(Cause.AbandonedLeases, 1, "has a client that stopped renewing a lease, so that its keys have expired");
-
-    public static readonly Symptom LongWaits =
-        new(Cause.LongWaits, 3, "has candidates that keep giving up their wait in an election");
 
     public static readonly Symptom[] All =
     [
@@ -83,7 +81,6 @@ internal sealed record Symptom(Cause Cause, int RepeatsMin, string Summary, para
         LockWaits,
         LargeResponses,
         AbandonedLeases,
-        LongWaits,
         new(Cause.Throttled, 3, "is throttled by its CPU limit",
             new Source(ThrottledMetric, static _ => "stopped for a fifth of the time or more") { GrowthMax = 0.1 })
         {

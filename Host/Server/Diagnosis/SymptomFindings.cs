@@ -27,14 +27,13 @@ internal static class SymptomFindings
 
     public static IEnumerable<Finding> Of(ClusterReport cluster, IReadOnlyList<Finding> causes)
     {
-        Finding[] signs = [.. Merged(cluster.Responding.SelectMany(member => SignsAt(cluster, member)))];
-        var slow = signs.FirstOrDefault(static one => one.Cause == Cause.Slow);
+        Finding[] signs = [.. Finding.Merged(cluster.Responding.SelectMany(member => SignsAt(cluster, member)))];
         return
         [
             .. FailedReads(cluster, causes),
             .. FailingCalls(cluster),
-            .. signs.Select(sign => sign == slow ? WithLeader(cluster, sign) : sign),
-            .. Reasons(cluster, slow).Where(reason => !signs.Any(one => one.Cause == reason.Cause)),
+            .. signs.Select(sign => sign.Cause == Cause.Slow ? WithLeader(cluster, sign) : sign),
+            .. Reasons(cluster, signs.Where(static one => one.Cause is Cause.Slow or Cause.Paused)),
         ];
     }
 
@@ -62,7 +61,7 @@ internal static class SymptomFindings
         Finding Sign(Symptom symptom, string evidence) => new(
             symptom.Cause,
             [cluster.Members.FirstOrDefault(peer => !losesSeveral && IsNamedIn(evidence, peer)) ?? member],
-            symptom.Summary,
+            $"{Who} {symptom.Summary}.",
             WithNames(cluster, $"{member.Name}: {evidence}"));
 
         return
@@ -70,6 +69,7 @@ internal static class SymptomFindings
             .. sightings.Select(sighting => Sign(sighting.Symptom, $"{sighting}")),
             .. MostlyFailedCalls(member).Select(evidence => Sign(Symptom.FailingCalls, evidence)),
             .. Delays(cluster, member).Select(evidence => Sign(Symptom.SlowCalls, evidence)),
+            .. Starvation(member).Select(evidence => Sign(Symptom.Pause, evidence)),
         ];
     }
 
@@ -83,11 +83,11 @@ internal static class SymptomFindings
         let members = alike.Select(static one => one.Member).Distinct().ToArray()
         let methods = alike.Select(static one => one.Calls.Method).Distinct().Order(StringComparer.Ordinal)
         select new Finding(
-            alike.First().Calls.Counts ? Cause.Failures : Cause.RareFailures,
+            !alike.First().Calls.Counts ? Cause.RareFailures
+                : alike.First().Calls.IsDelay ? FindingRow.Timeouts : Cause.Failures,
             members,
             $"Calls of {string.Join(", ", methods)} keep failing at {Names(members)} with '{alike.Key}'.",
-            string.Join("; ", alike.Select(static one => $"{one.Member.Name}: {one.Calls.Method}, {one.Calls.Times}")),
-            alike.First().Calls.IsDelay ? FindingRow.Timeouts.Remedy : "")
+            string.Join("; ", alike.Select(static one => $"{one.Member.Name}: {one.Calls.Method}, {one.Calls.Times}")))
         {
             Error = alike.Key,
         };
@@ -99,19 +99,19 @@ internal static class SymptomFindings
             ? slow with
             {
                 Members = [leader, .. slow.Members],
-                Summary = $"All followers respond slowly, so suspect their leader {leader.Name}.",
+                Statement = $"All followers respond slowly, so suspect their leader {leader.Name}.",
             }
             : slow;
 
     /// <summary>What the members with slow calls or timeouts, or their leader, have seen at about that time.</summary>
-    private static IEnumerable<Finding> Reasons(ClusterReport cluster, Finding? slow)
+    private static IEnumerable<Finding> Reasons(ClusterReport cluster, IEnumerable<Finding> slow)
     {
         var seen = (
             from member in cluster.Responding
             from sighting in Sightings(cluster, member)
             select (Member: member, Seen: sighting)).ToArray();
         var delays = seen.Where(static one => one.Seen is { Counts: true, IsDelay: true }).ToArray();
-        MemberReport[] delayed = [.. slow?.Members ?? [], .. delays.Select(static one => one.Member)];
+        var delayed = slow.SelectMany(static one => one.Members).Concat(delays.Select(static one => one.Member));
         var ageMax = (delays.Min(static one => one.Seen.Age) ?? 0) + ReasonLeadSeconds;
 
         // A pause also stretches the fsync that it falls into.
@@ -119,15 +119,16 @@ internal static class SymptomFindings
             one => one.Member == member && one.Seen.Symptom == Symptom.BriefPause && one.Seen.Counts
                 && one.Seen.Repeats >= sighting.Repeats);
 
-        return Merged(
+        return
             from one in seen
-            where delayed.Length > 0 && (one.Member == cluster.Leader || delayed.Contains(one.Member))
+            where delayed.Any() && (one.Member == cluster.Leader || delayed.Contains(one.Member))
             where one.Seen is { Counts: true, Symptom.IsOnlyReason: true } && one.Seen.Age <= ageMax
             where !IsOfPauses(one.Member, one.Seen)
             group one by one.Seen.Symptom into alike
             from one in alike
             where 2 * one.Seen.Repeats >= alike.Max(static other => other.Seen.Repeats)
-            select new Finding(alike.Key.Cause, [one.Member], alike.Key.Summary, $"{one.Member.Name}: {one.Seen}"));
+            select new Finding(
+                alike.Key.Cause, [one.Member], $"{Who} {alike.Key.Summary}.", $"{one.Member.Name}: {one.Seen}");
     }
 
     private static bool IsNamedIn(string text, MemberReport peer)
@@ -138,22 +139,24 @@ internal static class SymptomFindings
             ? text.Replace($"to {named.HexId},", $"to {named.Name},", StringComparison.Ordinal)
             : text;
 
-    /// <summary>One finding for each symptom, however many members have it.</summary>
-    private static IEnumerable<Finding> Merged(IEnumerable<Finding> signs) =>
-        from sign in signs
-        group sign by sign.Cause into alike
-        let members = alike.SelectMany(static one => one.Members).Distinct().ToArray()
-        let subject = members.Length == 1 ? members[0].Name : $"Each of {Names(members)}"
-        select new Finding(
-            alike.Key,
-            members,
-            $"{subject} {alike.First().Summary}.",
-            string.Join("; ", alike.Select(static one => one.Evidence)));
+    /// <summary>
+    /// A busy machine delays a heartbeat now and then, so this needs many in all, and several long delays that fill
+    /// much of the time between the two samples. It ends with them, unlike a symptom.
+    /// </summary>
+    private static IEnumerable<string> Starvation(MemberReport member)
+    {
+        const string Late = "etcd_server_heartbeat_send_failures_total";
+        var (late, delay) = (member.Growth(Late), member.Growth(Symptom.HeartbeatDelayMetric));
+        var share = delay / (member.Metrics?.At - member.Earlier?.At)?.TotalSeconds;
+        return member.Value(Late) >= 10 && late >= 3 && delay / late >= 0.1 && share >= 0.4
+            ? [$"as the leader, it has just stood still {late} times, for {(long?)(1000 * delay)} ms in all"]
+            : [];
+    }
 
     private static IEnumerable<Finding> FailedReads(ClusterReport cluster, IReadOnlyList<Finding> causes)
     {
         // Without a quorum the failures say nothing new, and members that were not asked may serve.
-        if (!cluster.HasQuorum || causes.Any(static cause => cause.Severity == Verdict.NotServing))
+        if (!cluster.HasQuorum || causes.Any(static cause => cause.Cause.Severity() == Verdict.NotServing))
         {
             return [];
         }
@@ -169,7 +172,7 @@ internal static class SymptomFindings
 
         return from member in failed
                where !causes.Any(cause => cause.Cause < Cause.NoTolerance && cause.IsAbout(member))
-               select new Finding(Cause.ReadFails, [member], $"{member.Name} serves no reads.", EvidenceAt(member));
+               select new Finding(Cause.ReadFails, [member], $"{Who} serves no reads.", EvidenceAt(member));
     }
 
     private static IEnumerable<Sighting> Sightings(ClusterReport cluster, MemberReport member)

@@ -7,42 +7,29 @@ namespace ActorEtcd.Host.Server.Diagnosis;
 /// <summary>Members that respond, but that a client does not find if it takes its endpoints from the list.</summary>
 internal static class UrlFindings
 {
+    private const string Hidden = $"The member list does not lead to {Who} for clients";
+
     public static IEnumerable<Finding> Of(ClusterReport cluster)
     {
         // A tunnel or NAT hides all advertised URLs. If one of them works, the caller is where the clients are.
         var isAmongClients = cluster.Responding.Any(static member => member.Dial is { Error: null });
-        List<MemberReport> hidden = [];
         foreach (var member in cluster.Responding)
         {
             bool Misleads(string url) => (IsLocal(url) && !IsLocal(member.Endpoint)) || IsOfPeers(cluster, url);
 
-            var summary = $"Clients on other hosts cannot find {member.Name} through the member list.";
+            var responds = $"it responds at {member.Endpoint}";
             if (cluster.Members.Count > 1 && member.Listed is { ClientURLs: [_, ..] urls } && urls.All(Misleads))
             {
-                var evidence = $"it responds at {member.Endpoint}, but advertises only {string.Join(',', urls)}";
-                yield return new(Cause.ClientUrl, [member], summary, evidence);
+                var evidence = $"{responds}, but advertises only {string.Join(',', urls)}";
+                yield return new(Cause.ClientUrl, [member], $"{Hidden} on other hosts.", evidence);
             }
-            else if (member.Dial?.Error is not null && isAmongClients)
+            else if (member.Dial?.Error is { } error)
             {
-                yield return new(Cause.ClientUrl, [member], CannotFind([member]), EvidenceAt(member));
+                var cause = isAmongClients ? Cause.ClientUrl : Cause.DeadUrls;
+                yield return new(cause, [member], $"{Hidden} on this host.", $"{responds}, but not at {error}");
             }
-            else if (member.Dial?.Error is not null)
-            {
-                hidden.Add(member);
-            }
-        }
-
-        if (hidden.Count > 0)
-        {
-            yield return new(Cause.DeadUrls, hidden, CannotFind(hidden), string.Join("; ", hidden.Select(EvidenceAt)));
         }
     }
-
-    private static string CannotFind(IEnumerable<MemberReport> members)
-        => $"Clients on this host cannot find {Names(members)} through the member list.";
-
-    private static string EvidenceAt(MemberReport member)
-        => $"{member.Name} responds at {member.Endpoint}, but not at {member.Dial!.Error}";
 
     /// <summary>Whether a member is listed with this address for its peers, where no client is served.</summary>
     private static bool IsOfPeers(ClusterReport cluster, string url)

@@ -5,6 +5,15 @@ namespace ActorEtcd.Host.Server.Diagnosis;
 /// <summary>How findings spell names and quantities.</summary>
 internal static class Wording
 {
+    /// <summary>Stands for the members of a finding, which are known only when alike ones are merged.</summary>
+    public const string Who = "{who}";
+
+    public static string About(IReadOnlyList<MemberReport> members, string statement)
+    {
+        var each = members.Count == 1 ? "" : statement is ['{', ..] ? "Each of " : "each of ";
+        return statement.Replace(Who, each + Names(members), StringComparison.Ordinal);
+    }
+
     public static string Label<T>(T value)
         where T : struct, Enum
         => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());

@@ -24,12 +24,14 @@ internal static class DiagnoseCommand
     private static readonly CtlFlag Bundle = CtlFlag.Text(
         "bundle", "", "Also save versions, status, metrics and findings to this file, for a bug report.");
 
+    private static readonly CtlFlag Verbose = CtlFlag.Switch("verbose", "Show all evidence, and earlier symptoms.");
+
     private static readonly CtlCommand Command = new(
-        "diagnose", "Says what is wrong with a cluster.", run: null, Bundle)
+        "diagnose", "Says what is wrong with a cluster.", run: null, Bundle, Verbose)
     {
         Description = """
             Asks all members at once, and changes nothing. It waits 2.5s for them, unless you set --command-timeout.
-            It prints the members, and then the findings, each cause before its effects. -w takes simple or json.
+            It prints the members, and then each cause with its effects. -w takes simple or json.
             The exit code is 0 if the cluster is healthy, 1 if it is at risk, 2 if it is not serving,
             and 128 if the command itself fails.
             """,
@@ -80,7 +82,7 @@ internal static class DiagnoseCommand
         }
         else
         {
-            console.Out.Write(DiagnosisText.Of(findings));
+            console.Out.Write(DiagnosisText.Of(findings, context.Flags.Switch(Verbose.Name)));
         }
 
         console.Out.Flush();
@@ -98,7 +100,7 @@ internal static class DiagnoseCommand
 
     private static CtlContext Parse(string[] arguments, CtlConsole console)
     {
-        CtlFlag[] flags = [Bundle, .. CtlFlags.Globals, CtlHelp.HelpFlag];
+        CtlFlag[] flags = [Bundle, Verbose, .. CtlFlags.Globals, CtlHelp.HelpFlag];
         var values = new CtlFlagValues(flags);
         CtlCommandLine.TakeEnvironment(values, flags, console);
         var positional = values.Parse(arguments);

@@ -35,23 +35,14 @@ public sealed partial class CatalogueSpec
         select $"## {section.Heading}\n\n| Log line | Cause | Action |\n|---|---|---|\n{string.Concat(rows)}");
 
     [Fact]
-    public void Tables_of_findings_are_those_of_the_catalogue()
+    public void Table_of_findings_is_that_of_the_catalogue()
     {
         var rows = FindingRow.All.OrderBy(static row => row.Cause).ToArray();
         var usual = from row in rows
-                    let mark = new Finding(row.Cause, [], "", "").Severity == Verdict.NotServing ? "*" : ""
+                    let mark = row.Cause.Severity() == Verdict.NotServing ? "*" : ""
                     select $"| `{Wording.Label(row.Cause)}`{mark} | {row.Meaning} | {Markdown(row.Remedy)} |\n";
-        var inEtcd = from row in rows
-                     where row.InEtcd is not null
-                     group $"`{Wording.Label(row.Cause)}`" by row.InEtcd into alike
-                     select $"| {string.Join(", ", alike)} | {alike.Key} |\n";
         AssertGenerated(
-            "docs/reference/diagnose.md",
-            [
-                $"| Cause | Meaning | Next step |\n|---|---|---|\n{string.Concat(usual)}",
-                "etcd lacks some of these commands, so it gets other steps:\n",
-                $"| Cause in etcd | Next step |\n|---|---|\n{string.Concat(inEtcd)}",
-            ]);
+            "docs/reference/diagnose.md", [$"| Cause | Meaning | Next step |\n|---|---|---|\n{string.Concat(usual)}"]);
     }
 
     [Fact]

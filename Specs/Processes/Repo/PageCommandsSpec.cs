@@ -33,7 +33,7 @@ public sealed partial class PageCommandsSpec
         "Killed m",
         "PUT\n/app/colour\npurple\n",
         "Resumed m",
-        "The cluster is not serving.\n\n1. m2 is unreachable. Its host is up but refuses connections",
+        "The cluster is not serving.\n\n1. Each of m2 and m3 is unreachable. Its host is up but refuses connections",
         "/app/colour\npurple\n/app/size\n43\n2\n",
         "Put back 2 of 2 keys.\n")]
     [InlineData(

@@ -107,9 +107,7 @@ internal sealed class CallWitness(CallHistory history, Func<GrpcCall, string> us
         }
         else if (call.Method.Name is nameof(Rpcs.Lock) or nameof(Rpcs.Campaign) && took > CallHistory.VerySlow)
         {
-            // All candidates but one are meant to wait.
-            var symptom = call.Method.Name == nameof(Rpcs.Lock) ? Symptom.LockWaits : Symptom.LongWaits;
-            Observed(symptom, call, "the client gave up waiting", $"after {took.TotalSeconds:0.0} s");
+            Observed(Symptom.LockWaits, call, "the client gave up waiting", $"after {took.TotalSeconds:0.0} s");
         }
     }
 

@@ -24,6 +24,7 @@ internal static class HealthMetrics
             Series("isolated", RefusesFor(Outage.Isolated)),
             Series("no_leader", RefusesFor(Outage.NoLeader)),
             Series("lagging", RefusesFor(Outage.Lagging)),
+            Series("recovering", node.Serving.State == ServingState.Recovering),
             Series("full_disk", RefusesFor(Outage.FullDisk)),
         ]);
         registry.GaugesOf(

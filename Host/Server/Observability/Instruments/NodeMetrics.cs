@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Diagnosis;
 using ActorEtcd.Host.Server.Observability.Metrics;
 
 namespace ActorEtcd.Host.Server.Observability.Instruments;
@@ -23,6 +24,8 @@ internal static class NodeMetrics
         registry.CounterOf("etcd_server_read_indexes_failed_total", "Linearizable reads that timed out.", () => node.FailedReads);
         registry.CounterOf("etcd_server_slow_read_indexes_total", "Read index requests that were refused, and reads that timed out.", () => node.SlowReads);
         registry.CounterOf("etcd_server_heartbeat_send_failures_total", "Heartbeats that this leader sent late.", () => node.LateHeartbeats);
+        registry.CounterOf(
+            Symptom.HeartbeatDelayMetric, "The delay of the late heartbeats.", () => node.HeartbeatDelay.TotalSeconds);
         registry.CounterOf("etcd_mvcc_range_total", "Ranges read by this member, those of transactions included.", () => node.Applied.Ranges);
         registry.CounterOf("etcd_mvcc_put_total", "Puts applied by this member.", () => node.Applied.Puts);
         registry.CounterOf("etcd_mvcc_delete_total", "Deletions applied by this member.", () => node.Applied.Deletes);

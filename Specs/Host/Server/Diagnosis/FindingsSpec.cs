@@ -28,9 +28,21 @@ public sealed partial class FindingsSpec
     private const string Window = "2: always actor_etcd_window_bytes 90";
     private const string Backup = "123: actor_etcd_backup_enabled 1";
     private const string Standby = "123: actor_etcd_standby_active 1";
+    private const string Moved = "actor_etcd_peer_flags_differ 1";
+    private const string Used = "123: etcd_mvcc_db_total_size_in_use_in_bytes 450";
+    private const string Watchers = "actor_etcd_client_watchers_limit";
     private const string Protected = $"12: {PairIs}\"record_open\"}} 1";
 
     private static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(10_000_000);
+
+    private static readonly string[] Apart =
+    [
+        "123: no leader", $"123: {Sick}\"isolated\"}} 1", $"23: {Misses}\"1\"}} 1", $"13: {Misses}\"2\"}} 1",
+        $"12: {Misses}\"3\"}} 1",
+    ];
+
+    private static readonly string[] Strained =
+        ["2: read is slow", $"2: {Sick}\"slow_disk\"}} 1", "1: trips 90 91 100"];
 
     private static readonly Dictionary<string, (int Members, string[] Changes, string Expected)> Cases = new()
     {
@@ -46,11 +58,11 @@ public sealed partial class FindingsSpec
         ["two down"] = (
             3,
             ["23: down", "1: no leader", $"1: {Sick}\"isolated\"}} 1"],
-            "unreachable 2, unreachable 3, no_quorum, no_leader 1"),
+            "unreachable 23, no_quorum, no_leader 1"),
         ["two down, leader not deposed yet"] = (
             3,
             ["23: down", $"1: {Misses}\"2\"}} 1", $"1: {Misses}\"3\"}} 1"],
-            "unreachable 2, unreachable 3, no_quorum"),
+            "unreachable 23, no_quorum"),
         ["no leader, no status"] = (3, ["123: no leader", "123: no status"], "no_quorum"),
         ["isolated"] = (
             3,
@@ -72,11 +84,11 @@ public sealed partial class FindingsSpec
         ["two hung disks"] = (
             3,
             [$"23: {Sick}\"stalled_disk\"}} 1", "1: actor_etcd_writes_stalled 1"],
-            "stalled_disk 2, stalled_disk 3, writes_stalled"),
+            "stalled_disk 23, writes_stalled"),
         ["full disk"] = (3, ["2: actor_etcd_disk_full 1"], "full_disk 2"),
         ["full disk of a quiet member"] = (3, ["2: actor_etcd_disk_free_bytes 0"], "full_disk 2"),
         ["volume of unknown size"] = (3, ["2: actor_etcd_disk_free_bytes -1"], ""),
-        ["two full disks"] = (3, ["23: actor_etcd_disk_full 1"], "full_disk 2, full_disk 3, no_disk_space"),
+        ["two full disks"] = (3, ["23: actor_etcd_disk_full 1"], "full_disk 23, no_disk_space"),
         ["log recovery"] =
             (3, ["3: problem is recovering its log", "3: behind"], "recovering 3, lagging 3, no_tolerance"),
         ["behind"] = (3, ["3: behind"], "lagging 3"),
@@ -152,7 +164,8 @@ public sealed partial class FindingsSpec
         ["waits for a lock"] = (
             3,
             [.. Had(1, "lock_waits", age: 1, repeats: 2), .. Had(2, "lock_waits", age: 1, repeats: 1)],
-            "lock_waits 12"),
+            ""),
+        ["check of a balancer"] = (3, Had(2, "rejections", age: 1, repeats: 150), ""),
         ["flapping peer"] = (3, Had(2, "flapping", age: 5, repeats: 3, "lost link to 3"), "flapping 3"),
         ["member that loses all its peers"] = (
             3,
@@ -200,7 +213,7 @@ public sealed partial class FindingsSpec
         ["unread log"] = (3, Had(2, "lost_log", age: 1, repeats: 1), "lost_log 2"),
         ["behind its disk"] = (3, ["3: behind", $"3: always {Backlog}\"wal\"}} 9"], "lagging 3"),
         ["behind its link"] = (3, ["3: behind", "3: etcd_server_proposals_committed_total 999"], "lagging 3"),
-        ["serves over open links"] = (3, ["23: problem does not respond"], "peer_url 2, peer_url 3, no_tolerance"),
+        ["serves over open links"] = (3, ["23: problem does not respond"], "peer_url 23, no_tolerance"),
         ["was out of files"] = (3, Had(2, "open_files", age: 5, repeats: 1), "open_files 2"),
         ["is out of files"] = (
             3, ["3: down", "3: problem does not respond", $"12: {Misses}\"3\"}} 0"], "unreachable 3, no_tolerance"),
@@ -227,6 +240,37 @@ public sealed partial class FindingsSpec
             [.. Had(1, "idle_timeout", age: 1, repeats: 1), .. Had(2, "idle_timeout", age: 5, repeats: 1)],
             "idle_timeout 12"),
         ["only a note"] = (3, Had(1, "large_responses", age: 1, repeats: 9), ""),
+        ["no links"] = (3, Apart, "cut_off 123, no_quorum, no_leader 123"),
+        ["all moved"] = (3, [.. Apart, $"123: {Moved}"], "peer_flags 123, cut_off 123, no_quorum, no_leader 123"),
+        ["one moved, no links"] = (3, [.. Apart, $"3: {Moved}"], "peer_flags 3, cut_off 123, no_quorum, no_leader 123"),
+        ["partition"] = (5, [$"45: {Misses}\"1\"}} 1", $"45: {Misses}\"2\"}} 1"], "link_down 1245"),
+        ["older copies"] = (3, ["123: no leader", $"12: {Sick}\"recovering\"}} 1"], "recovering 12, no_quorum"),
+        ["one older copy"] = (3, ["123: no leader", $"1: {Sick}\"recovering\"}} 1"], "recovering 1, no_quorum"),
+        ["flood"] = (
+            3,
+            [.. Strained, .. Had(1, "load", 1, 9, "over 8 MiB of requests a second")],
+            "load 1, slow_disk 2, slow_link 31, slow 2"),
+        ["scans beside a slow disk"] = (
+            3, [.. Strained, .. Had(1, "load", 1, 9, "long scans")], "load 1, slow_disk 2, slow_link 31, slow 2"),
+        ["two faults"] = (5, ["3: down", "2: behind"], "unreachable 3, lagging 2"),
+        ["denied calls beside a fault"] = (
+            3, ["2: behind", .. Had(2, "failures", 1, 3, "Put: denied")], "lagging 2, failures 2"),
+        ["smaller quota"] = (3, [Used, "2: etcd_server_quota_backend_bytes 500"], "quota 2"),
+        ["equal quotas"] = (3, [Used, "123: etcd_server_quota_backend_bytes 500"], "quota 123"),
+        ["smaller budget"] = (
+            3,
+            [$"2: {Watchers} 8", $"13: {Watchers} 99", .. Had(2, "refusals", 1, 1, "exceeded budget of watchers")],
+            "refusals 2"),
+        ["smaller budget that is not exceeded"] = (
+            3,
+            [$"2: {Watchers} 8", $"13: {Watchers} 99", .. Had(2, "refusals", 1, 1, "exceeded budget of streams")],
+            "refusals 2"),
+        ["leader without CPU"] = (3, Late(before: 20, count: 3, seconds: 0.6), "paused 1"),
+        ["leader at its CPU limit"] = (3, [.. Late(20, 3, 0.6), .. Had(1, "throttled", 1, 9)], "throttled 1, paused 1"),
+        ["first late heartbeats"] = (3, Late(before: 6, count: 3, seconds: 0.9), ""),
+        ["two long delays"] = (3, Late(before: 20, count: 2, seconds: 0.9), ""),
+        ["three short delays"] = (3, Late(before: 20, count: 3, seconds: 0.39), ""),
+        ["delays of a short heartbeat interval"] = (3, Late(before: 20, count: 30, seconds: 0.6), ""),
         ["etcd, slow disk"] = (3, ["123: etcd", "2: fsyncs"], "slow_disk 2"),
         ["etcd, isolated in a later term"] = (3, ["123: etcd", "3: no leader", "3: later term"], "no_leader 3"),
     };
@@ -514,13 +558,67 @@ public sealed partial class FindingsSpec
             areQuoted ? 0 : -1, logged.FindIndex(static one => one.Contains("such", StringComparison.Ordinal)));
     }
 
-    [Fact]
-    public void Note_leaves_the_verdict_healthy_but_is_in_the_headline()
+    [Theory]
+    [InlineData("only a note", "m1 has sent")]
+    [InlineData("waits for a lock", "Each of m1 and m2 has clients")]
+    [InlineData("check of a balancer", "m2 rejects")]
+    public void Note_is_shown_and_leaves_the_cluster_healthy(string name, string note)
     {
-        var findings = FindingsOf("only a note");
+        var findings = FindingsOf(name);
         Assert.Equal(Verdict.Healthy, findings.Verdict);
-        Assert.Contains(
-            "but a client may be hurt.\n\nNote: m1 has sent", DiagnosisText.Of(findings), StringComparison.Ordinal);
+        Assert.Matches($"The cluster is healthy.*\n\nNote: {note}", DiagnosisText.Of(findings));
+    }
+
+    [Theory]
+    [InlineData("two down", "unreachable")]
+    [InlineData("no links", "cut_off")]
+    [InlineData("all moved", "peer_flags")]
+    [InlineData("older copies", "recovering")]
+    [InlineData("two full disks", "full_disk")]
+    [InlineData("full quota", "quota")]
+    [InlineData("flood", "load")]
+    [InlineData("storm of logins", "load")]
+    [InlineData("leader at its CPU limit", "throttled")]
+    [InlineData("scans beside a slow disk", "load slow_disk")]
+    [InlineData("two faults", "unreachable lagging")]
+    [InlineData("denied calls beside a fault", "lagging failures")]
+    public void Finding_is_an_effect_only_of_what_explains_it(string name, string roots) => Assert.Equal(
+        roots.Split(' '),
+        FindingsOf(name).All.Where(static one => one.Root is null).Select(static one => Wording.Label(one.Cause)));
+
+    [Theory]
+    [InlineData("all moved", true)]
+    [InlineData("one moved, no links", false)]
+    [InlineData("moved member", false)]
+    [InlineData("older copies", true)]
+    [InlineData("one older copy", false)]
+    public void First_step_leads_to_recover_only_if_no_quorum_can_form(string name, bool leads)
+        => Assert.Equal(leads, FindingsOf(name).All[0].Next.Contains("actor-etcd recover", StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData("smaller quota", "^m2 has a lower '--quota-backend-bytes' than m1")]
+    [InlineData("smaller budget", "^m2 has a lower '--max-client-watchers' than m1")]
+    [InlineData("smaller budget that is not exceeded", "^Find the client")]
+    [InlineData("equal quotas", "^If '--auto-compaction-retention' is 0.*raise.*Delete keys only")]
+    [InlineData("memory quota", "^If '--auto-compaction-retention' is 0.*raise.*Delete keys only")]
+    public void Advice_at_a_limit_begins_with_a_setting_and_deletes_last(string name, string advice)
+        => Assert.Matches(advice, FindingsOf(name).All[0].Next);
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public void Text_fits_one_screen_unless_it_is_verbose_and_has_everything(string name)
+    {
+        var cluster = FindingsOf(name).Cluster;
+        LogLine[] log = [new(PeerProblems.DialFailed(2, string.Join(' ', Enumerable.Repeat("long", 99))).Line, Age: 9)];
+        MemberReport[] members = [.. cluster.Members.Select(one => one with { Log = log })];
+        var findings = new Findings(cluster with { Members = members });
+        var (brief, whole) = (DiagnosisText.Of(findings), DiagnosisText.Of(findings, isVerbose: true));
+        var lines = brief.TrimEnd().Split('\n');
+        Assert.True(lines.Length <= 24 && lines.All(static line => line.Length <= 100), brief);
+        Assert.DoesNotMatch(findings.All.Count > 0 ? @"etcd_\w|Missing for" : @"etcd_\w", brief);
+        whole = string.Join(' ', whole.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
+        Assert.All(findings.All, one => Assert.Contains(
+            $"{one.Summary} Evidence: {one.Evidence.Trim()}", whole, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -529,7 +627,7 @@ public sealed partial class FindingsSpec
         var (page, metrics) =
             (Repository.Read("docs/reference/diagnose.md"), Repository.Read("docs/reference/metrics.md"));
         Assert.All(Enum.GetValues<Cause>(), cause => Assert.Contains(
-            $"`{Wording.Label(cause)}`{(new Finding(cause, [], "", "").Severity == Verdict.NotServing ? "*" : "")}",
+            $"`{Wording.Label(cause)}`{(cause.Severity() == Verdict.NotServing ? "*" : "")}",
             page, StringComparison.Ordinal));
         var read = Repository.Files("Host/Server/Diagnosis", ".cs")
             .Concat(Repository.Files("Host/Tools/Diagnose", ".cs"))
@@ -541,6 +639,14 @@ public sealed partial class FindingsSpec
     [
         $"{member}: {Symptom.AgeMetric}{{symptom=\"{symptom}\",detail=\"{detail}\"}} {age}",
         $"{member}: {Symptom.RepeatsMetric}{{symptom=\"{symptom}\",detail=\"{detail}\"}} {repeats}",
+    ];
+
+    /// <summary>The leader's late heartbeats before the two samples, and those in the second between them.</summary>
+    private static string[] Late(int before, int count, double seconds) =>
+    [
+        $"1: before etcd_server_heartbeat_send_failures_total {before}", $"1: before {Symptom.HeartbeatDelayMetric} 0",
+        $"1: etcd_server_heartbeat_send_failures_total {before + count}",
+        FormattableString.Invariant($"1: {Symptom.HeartbeatDelayMetric} {seconds}"),
     ];
 
     private static Findings FindingsOf(string name)
@@ -586,6 +692,7 @@ public sealed partial class FindingsSpec
         string[] earlier =
         [
             .. steady,
+            .. from one in changes where one.StartsWith("before ", StringComparison.Ordinal) select one[7..],
             "etcd_server_proposals_committed_total 1000",
             "etcd_disk_wal_fsync_duration_seconds_count 10", "etcd_disk_wal_fsync_duration_seconds_sum 1",
             .. RoundTrips(changes, isEarlier: true),

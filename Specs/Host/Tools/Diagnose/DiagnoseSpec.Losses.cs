@@ -85,10 +85,9 @@ public sealed partial class DiagnoseSpec
     }
 
     [Theory]
-    [InlineData("v3lockpb.Lock/Lock", "findings", "lock_waits")]
-    [InlineData("v3electionpb.Election/Campaign", "notes", "long_waits")]
-    public async Task Waits_that_keep_being_given_up_are_a_finding_for_a_lock_and_a_note_for_an_election(
-        string path, string field, string cause)
+    [InlineData("v3lockpb.Lock/Lock")]
+    [InlineData("v3electionpb.Election/Campaign")]
+    public async Task Waits_that_keep_being_given_up_are_a_note(string path)
     {
         await StartAsync(["m1"]);
         await using var client = await Http2Client.ConnectAsync(new(IPAddress.Loopback, _ports["m1"].Client));
@@ -96,7 +95,7 @@ public sealed partial class DiagnoseSpec
         var stream = -1;
 
         // The first call wins. Both requests have the name as their first field.
-        await UntilShownAsync(field, cause, async () =>
+        await UntilShownAsync("notes", "lock_waits", async () =>
         {
             await BeginAsync(client, stream += 2, path, request, staysOpen: false);
             await JsonAsync(Endpoints("m1"));

@@ -41,11 +41,11 @@ public sealed partial class DiagnoseSpec : IAsyncLifetime, IDisposable
         Assert.Equal(["healthy", "healthy", "unknown"], States(atRisk));
 
         await StopAsync("m2");
-        await UntilAsync("unreachable m2, unreachable m3, no_quorum, no_leader m1", first);
+        await UntilAsync("unreachable m2 m3, no_quorum, no_leader m1", first);
         var text = await RunAsync(first);
         Assert.Equal(2, text.ExitCode);
         Assert.Matches(
-            @"(?s)^MEMBER .*not serving\.\n\n1\. m2 is unreachable\.[^\n]*\n   Evidence: .*actor-etcd recover",
+            @"(?s)^MEMBER .*not serving\.\n\n1\. Each of m2 and m3 is unreachable\..*Evidence: .*actor-etcd recover",
             text.Output);
 
         // A login needs a quorum.
@@ -53,7 +53,7 @@ public sealed partial class DiagnoseSpec : IAsyncLifetime, IDisposable
             Endpoints("m1", "m2"), "--user=root:pw", "--command-timeout=4s", "-w", "json");
         Assert.Contains("cannot log in", withoutLogin.Errors, StringComparison.Ordinal);
         var causes = withoutLogin.Findings().Select(static finding => finding.Split(' ')[0]);
-        Assert.Equal(["unreachable", "unreachable", "no_quorum", "no_leader"], causes);
+        Assert.Equal(["unreachable", "no_quorum", "no_leader"], causes);
     }
 
     [Fact]

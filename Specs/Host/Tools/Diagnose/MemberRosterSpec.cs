@@ -38,11 +38,11 @@ public sealed class MemberRosterSpec
         => Assert.Equal(expected, CausesOf(endpoints));
 
     [Theory]
-    [InlineData("1 123 0 isolated anonymous", "unknown 2, unknown 3, unknown")]
-    [InlineData("1 123 1 isolated anonymous", "unknown 2, unknown 3, unknown")]
+    [InlineData("1 123 0 isolated anonymous", "unknown 23, unknown")]
+    [InlineData("1 123 1 isolated anonymous", "unknown 23, unknown")]
     [InlineData("1 12 0 isolated anonymous waiting", "pair 1, unknown 2, unknown")]
-    [InlineData("1 123 0 isolated, 2 refused, 3 refused", "unreachable 2, unreachable 3, no_quorum")]
-    [InlineData("1 123 0 isolated anonymous, 2 refused, 3 refused", "unreachable 2, unreachable 3, no_quorum")]
+    [InlineData("1 123 0 isolated, 2 refused, 3 refused", "unreachable 23, no_quorum")]
+    [InlineData("1 123 0 isolated anonymous, 2 refused, 3 refused", "unreachable 23, no_quorum")]
     public void Quorum_is_lost_only_if_those_that_were_not_asked_are_none(string endpoints, string expected)
         => Assert.Equal(expected, CausesOf(endpoints));
 
@@ -69,7 +69,7 @@ public sealed class MemberRosterSpec
     public void Learner_as_the_only_endpoint_leaves_the_others_unasked()
     {
         var findings = FindingsOf("3 123 1 learner").All;
-        Assert.Equal(["1 was not asked.", "2 was not asked."], findings.Select(static one => one.Summary));
+        Assert.Equal(["Each of 1 and 2 was not asked."], findings.Select(static one => one.Summary));
         Assert.Contains("a learner does not list", findings[0].Evidence, StringComparison.Ordinal);
     }
 

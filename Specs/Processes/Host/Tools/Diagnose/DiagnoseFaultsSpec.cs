@@ -177,7 +177,7 @@ public sealed class DiagnoseFaultsSpec
         await cluster.Members[2].KillAsync();
         await DiagnoseTool.UntilAsync("unreachable infra2, no_tolerance", flags);
         await cluster.Members[1].KillAsync();
-        await DiagnoseTool.UntilAsync("unreachable infra1, unreachable infra2, no_quorum", flags);
+        await DiagnoseTool.UntilAsync("unreachable infra1 infra2, no_quorum", flags);
     }
 
     /// <summary>The JIT runtime aborts if it has no file descriptor for a new thread.</summary>
