@@ -12,7 +12,8 @@ namespace ActorEtcd.Host.Server.Net.Http;
 
 /// <summary>
 /// Charges what Kestrel buffers for an HTTP/1.1 connection: the request line and headers, and responses that the client has not read.
-/// Handlers charge request bodies themselves.
+/// Handlers charge request bodies themselves. Since it knows where requests begin and end, it also applies
+/// <see cref="HalfClose"/> and <see cref="Http10Method"/>.
 /// </summary>
 internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
 {
@@ -20,15 +21,19 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
 
     private readonly ClientAccount _account;
     private readonly IConnectionLifetimeNotificationFeature? _lifetime;
+    private readonly HalfClose _halfClose;
+    private readonly Http10Method _method = new();
     private readonly Reader _input;
     private readonly Writer _output;
 
-    private MeteredTransport(IDuplexPipe inner, ClientAccount account, IConnectionLifetimeNotificationFeature? lifetime)
+    private MeteredTransport(
+        IDuplexPipe inner, ClientAccount account, IConnectionLifetimeNotificationFeature? lifetime, HalfClose halfClose)
     {
         _account = account;
         _lifetime = lifetime;
-        _input = new Reader(inner.Input, account);
-        _output = new Writer(inner.Output, new BufferCharge(account));
+        _halfClose = halfClose;
+        _input = new Reader(inner.Input, account, halfClose, _method);
+        _output = new Writer(inner.Output, new BufferCharge(account), halfClose);
     }
 
     public PipeReader Input => _input;
@@ -41,8 +46,10 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         IDuplexPipe inner = connection.Transport;
         ClientAccount account = connection.Features.GetRequiredFeature<ClientAccount>();
         var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
-        var metered = new MeteredTransport(inner, account, lifetime);
-        (connection.Transport, account.Connection) = (metered, metered);
+        CancellationToken inputEnded = connection.ConnectionClosed;
+        using var halfClose = new HalfClose(account.Socket, inputEnded);
+        var metered = new MeteredTransport(inner, account, lifetime, halfClose);
+        (connection.Transport, connection.ConnectionClosed, account.Connection) = (metered, halfClose.Left, metered);
         connection.Features.Set(metered);
         try
         {
@@ -50,20 +57,25 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         }
         finally
         {
-            connection.Transport = inner;
+            (connection.Transport, connection.ConnectionClosed) = (inner, inputEnded);
         }
     });
 
     /// <summary>The headers are complete, and what follows is the body.</summary>
     public void BeginRequest(IFeatureCollection request)
     {
-        IHeaderDictionary headers = request.GetRequiredFeature<IHttpRequestFeature>().Headers;
+        IHttpRequestFeature head = request.GetRequiredFeature<IHttpRequestFeature>();
+        _method.BeginRequest(head);
+        _halfClose.BeginRequest(head.Path);
+        IHeaderDictionary headers = head.Headers;
         _input.BodyBytesLeft = headers.ContentLength ?? (headers.TransferEncoding.Count > 0 || headers.Upgrade.Count > 0 ? UnknownLength : 0);
     }
 
     /// <summary>The handler has returned. Kestrel now discards what it left of the body.</summary>
     public void EndRequest(IFeatureCollection request)
     {
+        _method.EndRequest();
+        _halfClose.EndRequest();
         _input.ReleaseHeaders();
         if (_input.BodyBytesLeft < UnknownLength / 2)
         {
@@ -95,11 +107,15 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         }
     }
 
-    private sealed class Reader(PipeReader inner, ClientAccount account) : PipeReader
+    private sealed class Reader(PipeReader inner, ClientAccount account, HalfClose halfClose, Http10Method method)
+        : PipeReader
     {
         private readonly BufferCharge _charge = new(account);
         private ReadOnlySequence<byte> _buffer;
         private long _consumed;
+
+        /// <summary>The bytes at the start of the next buffer that Kestrel has already examined.</summary>
+        private long _examined;
 
         public long BodyBytesLeft { get; set; }
 
@@ -112,7 +128,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         public override bool TryRead(out ReadResult result)
         {
             bool any = inner.TryRead(out result);
-            _buffer = any ? result.Buffer : _buffer;
+            result = any ? Present(result) : result;
             return any;
         }
 
@@ -120,8 +136,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
         {
             ReadResult result = account.IsEvicted ? throw new ConnectionAbortedException() : await inner.ReadAsync(cancellationToken);
-            _buffer = result.Buffer;
-            return result;
+            return Present(result);
         }
 
         public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
@@ -129,6 +144,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
         {
             long bytes = _buffer.IsEmpty ? 0 : _buffer.Slice(_buffer.Start, consumed).Length;
+            _examined = _buffer.IsEmpty ? 0 : _buffer.Slice(consumed, examined).Length;
             if (BodyBytesLeft > 0)
             {
                 BodyBytesLeft -= bytes;
@@ -137,7 +153,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
             {
                 // Consumed headers become UTF-16 strings, and Kestrel's pool keeps the blocks in which they arrived.
                 _consumed += bytes;
-                _charge.Set((3 * _consumed) + _buffer.Slice(consumed, examined).Length);
+                _charge.Set((3 * _consumed) + _examined);
             }
 
             _buffer = default;
@@ -149,9 +165,26 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         public override void Complete(Exception? exception = null) => inner.Complete(exception);
 
         public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
+
+        private ReadResult Present(ReadResult result)
+        {
+            _buffer = result.Buffer;
+            bool hasNewBytes = _buffer.Length > _examined;
+            if (BodyBytesLeft == 0)
+            {
+                method.Hide(_buffer);
+            }
+            else if (hasNewBytes)
+            {
+                halfClose.Restart();
+            }
+
+            // Kestrel takes a body for truncated if the end of the input comes with it.
+            return new ReadResult(_buffer, result.IsCanceled, result.IsCompleted && !hasNewBytes);
+        }
     }
 
-    private sealed class Writer(PipeWriter inner, BufferCharge charge) : PipeWriter
+    private sealed class Writer(PipeWriter inner, BufferCharge charge, HalfClose halfClose) : PipeWriter
     {
         /// <summary>What the socket's pipe already holds when a flush blocks.</summary>
         private const int PipeBytes = 64 * 1024;
@@ -200,6 +233,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
             // The handler still holds its own copy.
             charge.Set((2 * bytes) + PipeBytes);
             Volatile.Write(ref _blockedSeconds, 1);
+            halfClose.Suspend();
             try
             {
                 return await flush;
@@ -207,6 +241,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
             finally
             {
                 Volatile.Write(ref _blockedSeconds, 0);
+                halfClose.Restart();
                 charge.Set(0);
             }
         }
