@@ -1,6 +1,8 @@
 using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Tools.Output;
+using Google.Protobuf;
 
 namespace ActorEtcd.Host.Tools.CommandLine;
 
@@ -39,6 +41,16 @@ internal sealed class CtlContext
         options = options with { IsBlocking = isBlocking && options.Endpoints.Count == 1 };
         _ = Printer;
         return ClusterClient.OpenAsync(options);
+    }
+
+    /// <summary>Makes the command's only call, within its timeout, and prints the response.</summary>
+    public async Task PrintAsync<TRequest, TResponse>(
+        GrpcMethod<TRequest, TResponse> method, TRequest request, string[] details, bool isRead = false)
+        where TRequest : IMessage<TRequest>
+        where TResponse : notnull
+    {
+        await using var client = await ConnectAsync().ConfigureAwait(false);
+        Printer.Print(await client.CallAsync(method, request, CommandTimeout, isRead).ConfigureAwait(false), details);
     }
 
     public static long Integer(string text, int numberBase, Func<string, string> rejection, int exitCode = CtlExit.BadArguments)

@@ -29,7 +29,8 @@ internal static class CheckCommands
         var clients = await ClientsAsync(context, clientCount).ConfigureAwait(false);
         try
         {
-            await load.CheckEmptyAsync(clients[0], duration, context.Version.Minor >= 6).ConfigureAwait(false);
+            await load.CheckEmptyAsync(clients[0], context.CommandTimeout, context.Version.Minor >= 6)
+                .ConfigureAwait(false);
             long begin = Stopwatch.GetTimestamp();
             using (var progress = CtlProgress.Begin(context.Console, "seconds"))
             {
@@ -59,7 +60,8 @@ internal static class CheckCommands
         var clients = await ClientsAsync(context, clientCount).ConfigureAwait(false);
         try
         {
-            await load.CheckEmptyAsync(clients[0], timeout: null, context.Version.Minor >= 6).ConfigureAwait(false);
+            await load.CheckEmptyAsync(clients[0], context.CommandTimeout, context.Version.Minor >= 6)
+                .ConfigureAwait(false);
             double before = await MemoryAsync(context, clients[0], "before").ConfigureAwait(false);
             context.Out.WriteLine($"Start data scale check for work load [{total} key-value pairs, 1024 bytes per key-value, {clientCount} concurrent clients].");
             context.Out.Flush();

@@ -15,6 +15,9 @@ namespace ActorEtcd.Host.Tools.Ctl.Commands;
 /// <summary>The workload of the <c>check</c> commands: concurrent puts of random keys, with latency and error statistics.</summary>
 internal sealed class CheckLoad(string prefix, int keyBytes, int valueBytes)
 {
+    /// <summary>Long enough for a write that the check is meant to report as slow.</summary>
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
+
     private readonly ConcurrentBag<double> _seconds = [];
     private readonly ConcurrentDictionary<string, int> _failures = new();
 
@@ -35,7 +38,7 @@ internal sealed class CheckLoad(string prefix, int keyBytes, int valueBytes)
     public int Count => _seconds.Count;
 
     /// <exception cref="CtlException">The prefix already contains keys.</exception>
-    public async Task CheckEmptyAsync(ClusterClient client, TimeSpan? timeout, bool quotes)
+    public async Task CheckEmptyAsync(ClusterClient client, TimeSpan timeout, bool quotes)
     {
         var (key, end) = KeyRange.Of(prefix, isPrefix: true, isFrom: false);
         var request = new RangeRequest { Key = key, RangeEnd = end, Limit = 1 };
@@ -83,7 +86,7 @@ internal sealed class CheckLoad(string prefix, int keyBytes, int valueBytes)
     public async Task CleanUpAsync(CtlContext context, ClusterClient client)
     {
         var (key, end) = KeyRange.Of(prefix, isPrefix: true, isFrom: false);
-        var timeout = TimeSpan.FromSeconds(30);
+        var timeout = WriteTimeout;
         var deleted = await client.CallAsync(EtcdMethods.DeleteRange, new DeleteRangeRequest { Key = key, RangeEnd = end }, timeout).ConfigureAwait(false);
         if (context.Flags.Switch("auto-compact"))
         {
@@ -132,7 +135,7 @@ internal sealed class CheckLoad(string prefix, int keyBytes, int valueBytes)
         long begin = Stopwatch.GetTimestamp();
         try
         {
-            await client.CallAsync(EtcdMethods.Put, request).ConfigureAwait(false);
+            await client.CallAsync(EtcdMethods.Put, request, WriteTimeout).ConfigureAwait(false);
             _seconds.Add(Stopwatch.GetElapsedTime(begin).TotalSeconds);
         }
         catch (ClientRpcException failure)

@@ -65,15 +65,17 @@ internal static class LeaseCommands
         var request = new LeaseTimeToLiveRequest { Keys = context.Flags.Switch("keys") };
         await using var client = await context.ConnectAsync().ConfigureAwait(false);
         request.ID = Id(context);
-        var response = await Connected(client.CallAsync(EtcdMethods.LeaseTimeToLive, request, isRead: true)).ConfigureAwait(false);
+        var response = await Connected(
+            client.CallAsync(EtcdMethods.LeaseTimeToLive, request, context.CommandTimeout, isRead: true))
+            .ConfigureAwait(false);
         context.Printer.Print(response, request.Keys ? ["keys"] : []);
     }
 
     public static async Task ListAsync(CtlContext context)
     {
         await using var client = await context.ConnectAsync().ConfigureAwait(false);
-        context.Printer.Print(await Connected(
-            client.CallAsync(EtcdMethods.LeaseLeases, new LeaseLeasesRequest(), isRead: true)).ConfigureAwait(false));
+        var call = client.CallAsync(EtcdMethods.LeaseLeases, new(), context.CommandTimeout, isRead: true);
+        context.Printer.Print(await Connected(call).ConfigureAwait(false));
     }
 
     public static async Task KeepAliveAsync(CtlContext context)
@@ -87,7 +89,7 @@ internal static class LeaseCommands
         await using var client = await context.ConnectAsync(isBlocking: false).ConfigureAwait(false);
         if (context.Flags.Switch("once"))
         {
-            context.Printer.Print(await Connected(OnceAsync(client, id)).ConfigureAwait(false));
+            context.Printer.Print(await Connected(OnceAsync(client, id, context.CommandTimeout)).ConfigureAwait(false));
             return;
         }
 
@@ -121,14 +123,14 @@ internal static class LeaseCommands
     private static long Id(CtlContext context) => CtlContext.Integer(
         context.Arguments[0], 16, static reason => $"bad lease ID arg ({reason}), expecting ID in Hex");
 
-    private static Task<LeaseKeepAliveResponse> OnceAsync(ClusterClient client, long id) =>
+    private static Task<LeaseKeepAliveResponse> OnceAsync(ClusterClient client, long id, TimeSpan timeout) =>
         client.ExchangeAsync(EtcdMethods.LeaseKeepAlive, new() { ID = id }, static async call =>
         {
             var response = await call.ReadAsync().ConfigureAwait(false);
             return response.TTL > 0
                 ? response
                 : throw new ClientRpcException(StatusCode.NotFound, "etcdserver: requested lease not found");
-        });
+        }, timeout);
 
     private static async Task<T> Connected<T>(Task<T> call)
     {

@@ -21,23 +21,23 @@ internal static class RoleCommands
     public static Task AddAsync(CtlContext context)
     {
         string name = One(context, "add");
-        return CallAsync(context, client => client.CallAsync(AdminMethods.RoleAdd, new AuthRoleAddRequest { Name = name }), name);
+        return context.PrintAsync(AdminMethods.RoleAdd, new AuthRoleAddRequest { Name = name }, [name]);
     }
 
     public static Task DeleteAsync(CtlContext context)
     {
         string name = One(context, "delete");
-        return CallAsync(context, client => client.CallAsync(AdminMethods.RoleDelete, new AuthRoleDeleteRequest { Role = name }), name);
+        return context.PrintAsync(AdminMethods.RoleDelete, new AuthRoleDeleteRequest { Role = name }, [name]);
     }
 
     public static Task GetAsync(CtlContext context)
     {
         string name = One(context, "get");
-        return CallAsync(context, client => client.CallAsync(AdminMethods.RoleGet, new AuthRoleGetRequest { Role = name }, isRead: true), name);
+        return context.PrintAsync(AdminMethods.RoleGet, new AuthRoleGetRequest { Role = name }, [name], isRead: true);
     }
 
     public static Task ListAsync(CtlContext context) => context.Arguments.Count == 0
-        ? CallAsync(context, static client => client.CallAsync(AdminMethods.RoleList, new AuthRoleListRequest(), isRead: true))
+        ? context.PrintAsync(AdminMethods.RoleList, new AuthRoleListRequest(), [], isRead: true)
         : throw CtlException.BadArguments("role list command requires no arguments");
 
     public static Task GrantAsync(CtlContext context)
@@ -62,7 +62,7 @@ internal static class RoleCommands
             Name = context.Arguments[0],
             Perm = new Permission { PermType = type, Key = key, RangeEnd = end },
         };
-        return CallAsync(context, client => client.CallAsync(AdminMethods.RoleGrantPermission, request), request.Name);
+        return context.PrintAsync(AdminMethods.RoleGrantPermission, request, [request.Name]);
     }
 
     public static Task RevokeAsync(CtlContext context)
@@ -75,12 +75,8 @@ internal static class RoleCommands
 
         var (key, end) = RangeOf(context.Flags, [.. context.Arguments.Skip(1)]);
         var request = new AuthRoleRevokePermissionRequest { Role = context.Arguments[0], Key = key, RangeEnd = end };
-        return CallAsync(
-            context,
-            client => client.CallAsync(AdminMethods.RoleRevokePermission, request),
-            request.Role,
-            context.Arguments[1],
-            LosslessUtf8.Decode(end.Span));
+        string[] details = [request.Role, context.Arguments[1], LosslessUtf8.Decode(end.Span)];
+        return context.PrintAsync(AdminMethods.RoleRevokePermission, request, details);
     }
 
     private static (ByteString Key, ByteString End) RangeOf(CtlFlagValues flags, string[] keys)
@@ -115,11 +111,4 @@ internal static class RoleCommands
     private static string One(CtlContext context, string command) => context.Arguments is [var name]
         ? name
         : throw CtlException.BadArguments($"role {command} command requires role name as its argument");
-
-    private static async Task CallAsync<T>(CtlContext context, Func<ClusterClient, Task<T>> call, params string[] details)
-        where T : notnull
-    {
-        await using var client = await context.ConnectAsync().ConfigureAwait(false);
-        context.Printer.Print(await call(client).ConfigureAwait(false), details);
-    }
 }

@@ -12,6 +12,9 @@ namespace ActorEtcd.Host.Tools.Ctl.Commands;
 /// <summary><c>standby promote</c>. A member of the standby runs the steps; this prints them, asks, and runs the stop command.</summary>
 internal static class StandbyPromoteCommand
 {
+    /// <summary>How often an abort may wait for one of the clusters.</summary>
+    private const int AbortStepsMax = 10;
+
     public const string Description =
         "Checks both clusters, fences the source with alarms, copies its last writes and waits until all its members have stopped.\n"
         + "Only then does the standby accept writes. If it fails, at most one side accepts v3 writes: run it again, or undo it with --abort.";
@@ -42,7 +45,10 @@ internal static class StandbyPromoteCommand
             if (context.Flags.Switch("abort"))
             {
                 var abort = new AbortPromotionRequest { StepTimeoutMilliseconds = request.StepTimeoutMilliseconds };
-                context.Out.WriteLine((await client.CallAsync(StandbyMethods.Abort, abort, isRead: true).ConfigureAwait(false)).Text);
+                var timeout = context.CommandTimeout + (AbortStepsMax * context.Flags.Duration("step-timeout"));
+                var aborted = await client.CallAsync(StandbyMethods.Abort, abort, timeout, isRead: true)
+                    .ConfigureAwait(false);
+                context.Out.WriteLine(aborted.Text);
                 return;
             }
 

@@ -26,7 +26,8 @@ internal static class TxnCommand
             context, "success requests (get, put, del):", line => request.Success.Add(TxnGrammar.Operation(line, context.Console))).ConfigureAwait(false);
         await ReadAsync(
             context, "failure requests (get, put, del):", line => request.Failure.Add(TxnGrammar.Operation(line, context.Console))).ConfigureAwait(false);
-        context.Printer.Print(await client.CallAsync(EtcdMethods.Txn, request).ConfigureAwait(false));
+        var response = await client.CallAsync(EtcdMethods.Txn, request, context.CommandTimeout).ConfigureAwait(false);
+        context.Printer.Print(response);
     }
 
     private static async Task ReadAsync(CtlContext context, string prompt, Action<string> add)

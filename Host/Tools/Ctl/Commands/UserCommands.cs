@@ -44,20 +44,22 @@ internal static class UserCommands
             }
         }
 
-        await CallAsync(context, client => client.CallAsync(AdminMethods.UserAdd, request), request.Name).ConfigureAwait(false);
+        await context.PrintAsync(AdminMethods.UserAdd, request, [request.Name]).ConfigureAwait(false);
     }
 
     public static Task DeleteAsync(CtlContext context)
     {
         string name = One(context, "user delete command requires user name as its argument");
-        return CallAsync(context, client => client.CallAsync(AdminMethods.UserDelete, new AuthUserDeleteRequest { Name = name }), name);
+        return context.PrintAsync(AdminMethods.UserDelete, new AuthUserDeleteRequest { Name = name }, [name]);
     }
 
     public static async Task GetAsync(CtlContext context)
     {
         string name = One(context, "user get command requires user name as its argument");
         await using var client = await context.ConnectAsync().ConfigureAwait(false);
-        var user = await client.CallAsync(AdminMethods.UserGet, new AuthUserGetRequest { Name = name }, isRead: true).ConfigureAwait(false);
+        var timeout = context.CommandTimeout;
+        var user = await client.CallAsync(AdminMethods.UserGet, new() { Name = name }, timeout, isRead: true)
+            .ConfigureAwait(false);
         if (!context.Flags.Switch("detail"))
         {
             context.Printer.Print(user, name);
@@ -68,13 +70,14 @@ internal static class UserCommands
         foreach (string role in user.Roles)
         {
             context.Out.Write("\n");
-            var response = await client.CallAsync(AdminMethods.RoleGet, new AuthRoleGetRequest { Role = role }, isRead: true).ConfigureAwait(false);
+            var response = await client.CallAsync(AdminMethods.RoleGet, new() { Role = role }, timeout, isRead: true)
+                .ConfigureAwait(false);
             context.Printer.Print(response, role);
         }
     }
 
     public static Task ListAsync(CtlContext context) => context.Arguments.Count == 0
-        ? CallAsync(context, static client => client.CallAsync(AdminMethods.UserList, new AuthUserListRequest(), isRead: true))
+        ? context.PrintAsync(AdminMethods.UserList, new AuthUserListRequest(), [], isRead: true)
         : throw CtlException.BadArguments("user list command requires no arguments");
 
     public static async Task PasswordAsync(CtlContext context)
@@ -85,28 +88,21 @@ internal static class UserCommands
             Name = name,
             Password = Password(context, name),
         };
-        await CallAsync(context, client => client.CallAsync(AdminMethods.UserChangePassword, request), name).ConfigureAwait(false);
+        await context.PrintAsync(AdminMethods.UserChangePassword, request, [name]).ConfigureAwait(false);
     }
 
     public static Task GrantAsync(CtlContext context)
     {
         var (user, role) = Two(context, "user grant command requires user name and role name as its argument");
         var request = new AuthUserGrantRoleRequest { User = user, Role = role };
-        return CallAsync(context, client => client.CallAsync(AdminMethods.UserGrantRole, request), user, role);
+        return context.PrintAsync(AdminMethods.UserGrantRole, request, [user, role]);
     }
 
     public static Task RevokeAsync(CtlContext context)
     {
         var (user, role) = Two(context, "user revoke-role requires user name and role name as its argument");
         var request = new AuthUserRevokeRoleRequest { Name = user, Role = role };
-        return CallAsync(context, client => client.CallAsync(AdminMethods.UserRevokeRole, request), user, role);
-    }
-
-    private static async Task CallAsync<T>(CtlContext context, Func<ClusterClient, Task<T>> call, params string[] details)
-        where T : notnull
-    {
-        await using var client = await context.ConnectAsync().ConfigureAwait(false);
-        context.Printer.Print(await call(client).ConfigureAwait(false), details);
+        return context.PrintAsync(AdminMethods.UserRevokeRole, request, [user, role]);
     }
 
     private static string One(CtlContext context, string rejection)
