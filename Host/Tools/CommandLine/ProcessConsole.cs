@@ -21,7 +21,7 @@ internal static class ProcessConsole
         int caught = 0;
         int exitCode = await run(new CtlConsole
         {
-            In = Console.OpenStandardInput(),
+            In = StandardInput.Open(),
             Out = new CtlWriter(StandardOutput.Open()),
             Error = new CtlWriter(StandardOutput.OpenError()),
             Environment = RawCommandLine.Variables(),
@@ -65,7 +65,7 @@ internal static class ProcessConsole
     private static string ReadKeys()
     {
         var password = new StringBuilder();
-        while (Console.ReadKey(intercept: true) is var key && key.Key != ConsoleKey.Enter)
+        while (StandardInput.ReadKey() is var key && key.Key != ConsoleKey.Enter)
         {
             if (key.Key == ConsoleKey.Backspace)
             {

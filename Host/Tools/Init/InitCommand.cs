@@ -3,6 +3,7 @@ using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Client.Tls.Platform;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Tools.CommandLine;
+using ActorEtcd.Host.Tools.Platform;
 using ActorEtcd.Persistence;
 
 namespace ActorEtcd.Host.Tools.Init;
@@ -79,7 +80,8 @@ internal static class InitCommand
             else if (arguments is ["old-member", var folder, var formerUrl] && Console.IsInputRedirected)
             {
                 var old = new OldMember(MemberFolder.At(folder), Console.Error);
-                Array.ForEach(await old.FindAsync(await Console.In.ReadToEndAsync(), formerUrl), Console.WriteLine);
+                using var input = new StreamReader(StandardInput.Open());
+                Array.ForEach(await old.FindAsync(await input.ReadToEndAsync(), formerUrl), Console.WriteLine);
             }
             else
             {

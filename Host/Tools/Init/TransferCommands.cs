@@ -86,7 +86,7 @@ internal static class TransferCommands
         }
 
         // Closing the pipe before its end would make the sender fail.
-        using var pipe = Console.OpenStandardInput();
+        using var pipe = StandardInput.Open();
         using var input = new MemoryStream();
         pipe.CopyTo(input);
         input.Position = 0;

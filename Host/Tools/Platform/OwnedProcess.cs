@@ -56,7 +56,7 @@ internal static partial class OwnedProcess
     // The system closes the parent's end of the pipe, however the parent ends.
     private static void ExitAtEndOfInput()
     {
-        using var input = Console.OpenStandardInput();
+        using var input = StandardInput.Open();
         input.CopyTo(Stream.Null);
         using var self = Process.GetCurrentProcess();
         self.Kill();

@@ -13,10 +13,7 @@ internal sealed partial class StandardOutput : SequentialStream
 {
     private const int Output = 1;
     private const int Errors = 2;
-    private const int Interrupted = 4;
-    private const int WouldBlock = 11;
     private const int BrokenPipe = 32;
-    private const short Writable = 4;
 
     private readonly int _descriptor;
 
@@ -54,13 +51,7 @@ internal sealed partial class StandardOutput : SequentialStream
         {
             nint written = WriteBytes(descriptor, bytes, bytes.Length);
             int error = written < 0 ? Marshal.GetLastPInvokeError() : 0;
-            if (error == WouldBlock)
-            {
-                // Another process that shares the pipe or terminal has made it non-blocking.
-                var wanted = new PollEntry { Descriptor = descriptor, Events = Writable, Returned = 0 };
-                _ = Poll(ref wanted, count: 1, timeout: -1);
-            }
-            else if (error is not (0 or Interrupted))
+            if (error != 0 && !SharedDescriptor.WaitToRepeat(descriptor, SharedDescriptor.Writable, error))
             {
                 return error;
             }
@@ -73,14 +64,4 @@ internal sealed partial class StandardOutput : SequentialStream
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     private static partial nint WriteBytes(int descriptor, ReadOnlySpan<byte> bytes, nint count);
-
-    [LibraryImport("libc", EntryPoint = "poll")]
-    private static partial int Poll(ref PollEntry entry, nuint count, int timeout);
-
-    private struct PollEntry
-    {
-        public int Descriptor;
-        public short Events;
-        public short Returned;
-    }
 }

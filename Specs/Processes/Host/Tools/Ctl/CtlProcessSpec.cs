@@ -39,6 +39,29 @@ public sealed class CtlProcessSpec
         Assert.Equal((0, "3\n"), (exitCode, output));
     }
 
+    [LinuxFact("poll")]
+    public async Task Input_that_is_non_blocking_and_late_is_waited_for()
+    {
+        await using SingleServer server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
+        ProcessStartInfo program = ActorEtcdProcess.Executable();
+        const string unblock = "import os, sys; os.set_blocking(0, False); os.execvp(sys.argv[1], sys.argv[1:])";
+        await using var txn = new ChildProcess(
+            new ProcessStartInfo("python3", ["-c", unblock, program.FileName, .. program.ArgumentList]),
+            ["ctl", "--endpoints", server.Process.Endpoint, "--command-timeout=60s", "txn", "--interactive"]);
+
+        // Each prompt is followed by a read of the empty pipe.
+        for (int prompts = 1; prompts <= 3; prompts++)
+        {
+            await Poll.UntilAsync(
+                "a prompt",
+                TimeSpan.FromSeconds(60),
+                () => Task.FromResult(txn.Output.Count >= prompts || !txn.IsRunning));
+            await txn.Input.WriteLineAsync();
+        }
+
+        Assert.Equal((0, "SUCCESS"), (await txn.ExitCodeAsync(), txn.Output[^1]));
+    }
+
     private static async Task<(int ExitCode, string Output, string Errors)> RunAsync(ProcessStartInfo start, string input, params string[] arguments)
     {
         foreach (string argument in arguments)
