@@ -21,6 +21,9 @@ internal static class CallOutcomes
     /// <summary>The metadata of a client that has another endpoint, and prefers a refusal to a long wait.</summary>
     public static readonly KeyValuePair<string, string> FailsOver = new("fails-over", "true");
 
+    /// <summary>The metadata of a client of ours that keeps its connection until it is asked to dial again.</summary>
+    public static readonly KeyValuePair<string, string> StaysConnected = new("stays-connected", "true");
+
     /// <summary>
     /// The metadata of a call that only looks at the cluster: its failure is no symptom, and a standby reads its own
     /// copy.

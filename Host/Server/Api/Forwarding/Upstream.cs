@@ -116,6 +116,9 @@ internal sealed class Upstream : IAsyncDisposable
             KeepAliveTime = _options.DialKeepAliveTime > TimeSpan.Zero ? _options.DialKeepAliveTime : Timeout.InfiniteTimeSpan,
             KeepAliveTimeout = _options.DialKeepAliveTimeout,
             KeepAliveWithoutCalls = _options.PermitWithoutStream,
+
+            // Closing a connection after one refusal would break the calls of all other clients.
+            Metadata = [CallOutcomes.StaysConnected],
         };
         return new UpstreamEndpoint(
             endpoint, channel, isSecure ? _options.Tls ?? ClientTls.Load("", "", "", "", skipsVerification: false, isDefault: true) : null);

@@ -62,7 +62,8 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     public void AskToRedial(GrpcCall call, GrpcStatus? refusal)
     {
         // Our clients close the connection themselves, which moves their streams. They would keep one that drains.
-        var closesItself = IsOwnClient(call) && refusal is { } status && CallOutcomes.IsRefusedForNow(status.Message);
+        var closesItself = IsOwnClient(call) && !call.RequestHeaders.ContainsKey(CallOutcomes.StaysConnected.Key)
+            && refusal is { } status && CallOutcomes.IsRefusedForNow(status.Message);
 
         // Each new connection restarts the Go client's round robin, which may choose this member again. If the
         // connection stays, the client goes on to its next endpoint, or shows with a second call that it has none.

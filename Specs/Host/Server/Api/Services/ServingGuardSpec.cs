@@ -1,6 +1,8 @@
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Server.Api.Auth;
+using ActorEtcd.Host.Server.Api.Forwarding;
 using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Services;
@@ -168,6 +170,27 @@ public sealed class ServingGuardSpec
 
         _member.SetOutage(Outage.Isolated);
         Assert.False(await DialsAgainAsync(Rpcs.Put, withOneEndpoint));
+    }
+
+    [Fact]
+    public async Task Proxy_with_one_address_dials_again_after_a_refusal_by_an_isolated_member()
+    {
+        await using var server = await StartAsync(Rpcs.Put, HandleAsync);
+        await using var upstream = new Upstream(new() { Endpoints = [ClientEndpoint.Parse($"{server.EndPoint}")] });
+        async Task<string> RefusalAsync(RpcRoute route)
+        {
+            var context = CallContext.Own(GrpcTestClient.WaitTimeout, CancellationToken.None);
+            var method = RawMethod.Of(route.Service, route.Method);
+            var call = upstream.UnaryAsync(method, default, context, mayRepeat: false);
+            return (await Assert.ThrowsAsync<GrpcStatusException>(() => call)).Status.Message;
+        }
+
+        var first = await RefusalAsync(Rpcs.Status);
+        _member.SetOutage(Outage.Isolated);
+        _clock.Jump(RedialPace.AgeMin);
+
+        Assert.Equal(NoLeader, await RefusalAsync(Rpcs.Put));
+        Assert.NotEqual(first, await RefusalAsync(Rpcs.Status));
     }
 
     [Fact]
