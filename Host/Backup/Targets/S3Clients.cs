@@ -87,7 +87,7 @@ internal sealed class S3Clients(BackupUrl url, Func<string, string?> environment
             config.MaxStaleConnectionRetries = 0;
         }
 
-        return Credentials() is { } credentials ? new AmazonS3Client(credentials, config) : new AmazonS3Client(config);
+        return new AmazonS3Client(new UnexpiredCredentials(Credentials(), config), config);
     }
 
     // In the SDK's order. It finds the rest itself: profiles, and the roles of containers and instances.

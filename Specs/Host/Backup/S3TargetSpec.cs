@@ -177,6 +177,25 @@ public sealed class S3TargetSpec : IDisposable
         Assert.Empty(_bucket.Requests);
     }
 
+    [Fact]
+    public async Task Web_identity_that_expires_while_its_issuer_is_down_names_the_cause_and_returns_with_it()
+    {
+        var file = Path.Combine(_dir.Path, "token");
+        await File.WriteAllTextAsync(file, "token");
+
+        // The SDK counts credentials as expired a minute early.
+        using var sts = new FakeBucket { Intercept = static (request, _) => AssumeRole(request, seconds: 50) };
+        using var target = _bucket.Target(environment: WebIdentity(sts, file));
+        await target.PutAsync("a", [1], default);
+
+        sts.Intercept = static (_, _) => new(503, "<Error><Code>Down</Code><Message>issuer is down</Message></Error>");
+        var failure = await Assert.ThrowsAnyAsync<BackupException>(() => target.PutAsync("a", [2], default));
+        Assert.Contains("issuer is down", failure.Message, StringComparison.Ordinal);
+
+        sts.Intercept = static (request, _) => AssumeRole(request);
+        await target.PutAsync("a", [3], default);
+    }
+
     public void Dispose()
     {
         _bucket.Dispose();
@@ -190,14 +209,15 @@ public sealed class S3TargetSpec : IDisposable
         ["AWS_ENDPOINT_URL_STS"] = sts.Endpoint,
     };
 
-    /// <summary>Grants four minutes, which is within the time before the expiry in which the SDK renews.</summary>
-    internal static FakeBucket.Response AssumeRole(FakeBucket.Request request) => new(200, string.Create(
+    /// <summary>By default it grants four minutes, so that the SDK at once begins to renew.</summary>
+    internal static FakeBucket.Response AssumeRole(FakeBucket.Request request, int seconds = 240)
+        => new(200, string.Create(
         CultureInfo.InvariantCulture,
         $"""
         <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
         <AccessKeyId>id</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
         <SessionToken>for-{HttpUtility.ParseQueryString(Encoding.UTF8.GetString(request.Body))["WebIdentityToken"]}</SessionToken>
-        <Expiration>{DateTime.UtcNow.AddMinutes(4):s}Z</Expiration>
+        <Expiration>{DateTime.UtcNow.AddSeconds(seconds):s}Z</Expiration>
         </Credentials><AssumedRoleUser><Arn>arn:aws:sts::123456789012:assumed-role/backup/actor-etcd</Arn></AssumedRoleUser>
         </AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>
         """));
