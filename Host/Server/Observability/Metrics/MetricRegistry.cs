@@ -13,6 +13,10 @@ internal sealed class MetricRegistry
 
     private readonly ConcurrentDictionary<string, MetricFamily> _families = new();
 
+    // Held while a family is added, so that an observer hears of each one once.
+    private readonly Lock _gate = new();
+    private Action<MetricFamily>? _observers;
+
     /// <summary>All families that exist, by name.</summary>
     internal IEnumerable<MetricFamily> Families => _families.Values.OrderBy(static family => family.Name, StringComparer.Ordinal);
 
@@ -57,6 +61,19 @@ internal sealed class MetricRegistry
     internal IReadOnlyCollection<KeyValuePair<string, Metric>> SeriesOf(string name) =>
         _families.TryGetValue(name, out var family) ? family.Series : [];
 
+    /// <summary>Reports the families that exist, and each later one when it is registered.</summary>
+    public void Observe(Action<MetricFamily> observer)
+    {
+        lock (_gate)
+        {
+            _observers += observer;
+            foreach (MetricFamily family in Families)
+            {
+                observer(family);
+            }
+        }
+    }
+
     public void WriteTo(IBufferWriter<byte> output)
     {
         var text = new MetricText(output);
@@ -67,6 +84,17 @@ internal sealed class MetricRegistry
     }
 
     private MetricFamily<T> Family<T>(string name, string help, MetricType type, string[] labels, Func<T> create)
-        where T : Metric =>
-        (MetricFamily<T>)_families.GetOrAdd(name, _ => new MetricFamily<T>(name, help, type, labels, create));
+        where T : Metric
+    {
+        lock (_gate)
+        {
+            if (!_families.TryGetValue(name, out MetricFamily? family))
+            {
+                _families[name] = family = new MetricFamily<T>(name, help, type, labels, create);
+                _observers?.Invoke(family);
+            }
+
+            return (MetricFamily<T>)family;
+        }
+    }
 }

@@ -13,30 +13,23 @@ internal sealed class MetricBridge : IDisposable
 
     private readonly Meter _meter = new(MeterName);
 
-    public MetricBridge(MetricRegistry registry)
-    {
-        foreach (var family in registry.Families)
-        {
-            switch (family.Type)
-            {
-                case MetricType.Gauge:
-                    _meter.CreateObservableGauge(family.Name, () => Read(family, family.Name), description: family.Help);
-                    break;
-                case MetricType.Counter:
-                    _meter.CreateObservableCounter(family.Name, () => Read(family, family.Name), description: family.Help);
-                    break;
-                default:
-                    foreach (var part in Histogram.PartsOf(family.Name))
-                    {
-                        _meter.CreateObservableCounter(part, () => Read(family, part), description: family.Help);
-                    }
-
-                    break;
-            }
-        }
-    }
+    public MetricBridge(MetricRegistry registry) => registry.Observe(Publish);
 
     public void Dispose() => _meter.Dispose();
+
+    private void Publish(MetricFamily family)
+    {
+        if (family.Type == MetricType.Gauge)
+        {
+            _meter.CreateObservableGauge(family.Name, () => Read(family, family.Name), description: family.Help);
+            return;
+        }
+
+        foreach (var part in family.Type == MetricType.Counter ? [family.Name] : Histogram.PartsOf(family.Name))
+        {
+            _meter.CreateObservableCounter(part, () => Read(family, part), description: family.Help);
+        }
+    }
 
     private static List<Measurement<double>> Read(MetricFamily family, string name)
     {

@@ -108,8 +108,10 @@ public sealed class ServerTelemetrySpec
         registry.Histogram("specs_seconds", "Timed.", [1, 2]).Observe(1.5);
         using (Start(collector, samplesPerMillion: 0, registry))
         {
+            registry.Counter("specs_later_total", "Registered after the start.").Add(1);
         }
 
+        Assert.Contains("specs_later_total", collector.Metrics);
         foreach (string name in new[] { "specs_total", "specs_level", "specs_seconds_bucket", "specs_seconds_sum", "specs_seconds_count" })
         {
             Assert.Contains(name, collector.Metrics);
