@@ -71,6 +71,7 @@ public sealed class Normaliser
             header.ClusterId = 0;
             header.MemberId = 0;
             header.RaftTerm = 0;
+            header.LeaderId = 0;
             return;
         }
 

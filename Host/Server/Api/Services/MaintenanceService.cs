@@ -155,7 +155,7 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
     private async ValueTask<DefragmentResponse> DefragmentAsync(DefragmentRequest request, GrpcCall call)
     {
         await storage.MeasureDefragmentAsync(() => call.WithinDeadline(node.DefragmentAsync()).AsTask());
-        return new DefragmentResponse();
+        return new DefragmentResponse { Header = headers.OptionalMessage(node.View.Revision) };
     }
 
     // etcd: EtcdServer.Downgrade. The response has the cluster's previous version. As in etcd since 3.6, cancelling without
@@ -226,8 +226,7 @@ internal sealed class MaintenanceService(EtcdNode node, ResponseHeaders headers,
             throw new EtcdException(EtcdError.TimeoutDueToLeaderFail);
         }
 
-        // In etcd this response, like Defragment's, has no header.
-        return new MoveLeaderResponse();
+        return new MoveLeaderResponse { Header = headers.OptionalMessage(node.View.Revision) };
     }
 
     private ValueTask<string?> TransferAsync(MemberId target)

@@ -30,6 +30,7 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
     private const long ReservedBytes = 4 * 1024 * 1024;
 
     private readonly UserShares _planning = new("snapshots in progress", 1);
+    private readonly ResponseHeaders _headers = new(node);
     private readonly Version _version = Version.Parse(version);
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
@@ -71,7 +72,8 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
                 TaskScheduler.Default);
         });
         await using var space = new SnapshotSpaceGuard(node, call, segments, Time);
-        await using var sending = new Sending(call, database.Length, EtcdExport.StorageVersion(_version).ToString(3));
+        var storageVersion = EtcdExport.StorageVersion(_version).ToString(3);
+        await using var sending = new Sending(call, _headers, database.Length, storageVersion);
         foreach (var block in database.Blocks(cancellation))
         {
             Refusals.Enforce(grant);
@@ -147,7 +149,8 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
     }
 
     /// <summary>Cuts the database into messages.</summary>
-    private sealed class Sending(GrpcCall call, long length, string storageVersion) : IAsyncDisposable
+    private sealed class Sending(GrpcCall call, ResponseHeaders headers, long length, string storageVersion)
+        : IAsyncDisposable
     {
         private readonly BackgroundHash _hash = new();
         private int _filled;
@@ -210,6 +213,8 @@ internal sealed class SnapshotService(EtcdNode node, StorageMetrics storage, str
         // The bytes are written before the call returns, so the chunk can be filled again.
         private SnapshotResponse Message(ReadOnlyMemory<byte> blob, long remaining) => new()
         {
+            // As in etcd, it has no revision, which could be taken for the snapshot's.
+            Header = headers.OptionalMessage(revision: 0),
             RemainingBytes = (ulong)remaining,
             Blob = UnsafeByteOperations.UnsafeWrap(blob),
             Version = storageVersion,

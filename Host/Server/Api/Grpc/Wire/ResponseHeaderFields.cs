@@ -1,13 +1,15 @@
 namespace ActorEtcd.Host.Server.Api.Grpc.Wire;
 
 /// <summary>etcd: <c>ResponseHeader</c>.</summary>
-internal readonly record struct ResponseHeaderFields(ulong ClusterId, ulong MemberId, long Revision, ulong RaftTerm)
+internal readonly record struct ResponseHeaderFields(
+    ulong ClusterId, ulong MemberId, long Revision, ulong RaftTerm, ulong LeaderId = 0)
 {
     /// <summary>The header of a transaction's nested responses, which holds only the revision.</summary>
     public static ResponseHeaderFields OfRevision(long revision) => new(0, 0, revision, 0);
 
     internal int ComputeSize() =>
-        WireSize.Field(ClusterId) + WireSize.Field(MemberId) + WireSize.Field(Revision) + WireSize.Field(RaftTerm);
+        WireSize.Field(ClusterId) + WireSize.Field(MemberId) + WireSize.Field(Revision) + WireSize.Field(RaftTerm)
+        + WireSize.Field(LeaderId);
 
     internal void WriteTo(ref WireWriter writer)
     {
@@ -15,5 +17,6 @@ internal readonly record struct ResponseHeaderFields(ulong ClusterId, ulong Memb
         writer.WriteField(2, MemberId);
         writer.WriteField(3, Revision);
         writer.WriteField(4, RaftTerm);
+        writer.WriteField(5, LeaderId);
     }
 }

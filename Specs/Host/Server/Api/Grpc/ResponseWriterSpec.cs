@@ -171,7 +171,10 @@ public sealed class ResponseWriterSpec
         };
 
     private static ResponseHeaderFields Header(Random random) =>
-        new((ulong)random.Number(), (ulong)random.Number(), random.Number(), (ulong)random.Number());
+        new((ulong)random.Number(), (ulong)random.Number(), random.Number(), (ulong)random.Number())
+        {
+            LeaderId = (ulong)random.Number(),
+        };
 
     private static Proto.ResponseHeader Header(ResponseHeaderFields header) => new()
     {
@@ -179,6 +182,7 @@ public sealed class ResponseWriterSpec
         MemberId = header.MemberId,
         Revision = header.Revision,
         RaftTerm = header.RaftTerm,
+        LeaderId = header.LeaderId,
     };
 
     private static Mvcc.KeyValue Kv(Random random) => new()

@@ -23,9 +23,23 @@ public sealed class MaintenanceServiceSpec(ServerFixture fixture) : IClassFixtur
         Assert.Equal(2L * 1024 * 1024 * 1024, status.DbSizeQuota);
         Assert.InRange(status.DbSizeInUse, 1000, status.DbSize);
         Assert.InRange(status.RaftAppliedIndex, 1UL, status.RaftIndex);
+        Assert.Equal(status.Header.LeaderId, status.Leader);
         Assert.Equal(status.Header.RaftTerm, status.RaftTerm);
         Assert.False(status.IsLearner);
         Assert.Empty(status.Errors);
+    }
+
+    [Fact]
+    public async Task Headers_of_a_put_a_transfer_and_a_snapshot_name_the_leader()
+    {
+        ulong leader = (await _channel.UnaryAsync(EtcdMethods.Status, new StatusRequest())).Leader;
+        var put = await _channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = ByteString.CopyFromUtf8("k") });
+        var moved = await _channel.UnaryAsync(EtcdMethods.MoveLeader, new MoveLeaderRequest { TargetID = leader });
+        await using var snapshot = _channel.ServerStreaming(EtcdMethods.Snapshot, new SnapshotRequest());
+        ResponseHeader first = (await snapshot.ReadAsync()).Header;
+
+        Assert.Equal([leader, leader, leader], [put.Header.LeaderId, moved.Header.LeaderId, first.LeaderId]);
+        Assert.Equal((put.Header.Revision, 0), (moved.Header.Revision, first.Revision));
     }
 
     [Fact]
@@ -58,7 +72,7 @@ public sealed class MaintenanceServiceSpec(ServerFixture fixture) : IClassFixtur
         DefragmentResponse response = await _channel.UnaryAsync(EtcdMethods.Defragment, new DefragmentRequest());
 
         StatusResponse after = await _channel.UnaryAsync(EtcdMethods.Status, new StatusRequest());
-        Assert.Null(response.Header);
+        Assert.Equal(after.Header, response.Header);
         Assert.InRange(after.DbSize, after.DbSizeInUse, after.DbSizeInUse + 1000);
     }
 
