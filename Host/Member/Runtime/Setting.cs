@@ -24,6 +24,9 @@ internal abstract class Setting(string flag, long max)
     /// <summary>Whether the flag's number may have a sign, as Go's signed flags may.</summary>
     public bool IsSigned { get; init; }
 
+    /// <summary>Whether the flag takes a number beyond the range for its nearest end, because etcd takes any.</summary>
+    public bool IsLimit { get; init; }
+
     /// <summary>Whether the number is in bytes. Its key then takes a unit, and no value below 1.</summary>
     public bool IsSize { get; init; }
 

@@ -21,6 +21,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> CatchUpEntries = Add<int>(new("snapshot-catchup-entries", 5_000)
     {
+        IsLimit = true,
         Key = "raft.catch-up-entries",
         ZeroMeans = 5_000,
         Heirs = Heirs.All,
@@ -30,6 +31,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> SnapshotsMax = Add<int>(new("max-snapshots", 5)
     {
+        IsLimit = true,
         ZeroMeans = int.MaxValue,
         Heirs = Heirs.All,
         Section = "Member",
@@ -78,6 +80,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> TxnOpsMax = Add<int>(new("max-txn-ops", 128)
     {
+        IsLimit = true,
         Heirs = Heirs.All,
         Section = "Member",
         Help = "Maximum number of operations in a transaction.",
@@ -85,6 +88,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> RequestBytesMax = Add<int>(new("max-request-bytes", 1536 * 1024)
     {
+        IsLimit = true,
         IsSize = true,
         Max = int.MaxValue / 2,
         Heirs = Heirs.All,
@@ -101,6 +105,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> LearnersMax = Add<int>(new("max-learners", 1)
     {
+        IsLimit = true,
         IsSigned = true,
         Heirs = Heirs.All,
         Section = "Clustering",

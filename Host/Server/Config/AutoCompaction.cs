@@ -7,6 +7,8 @@ namespace ActorEtcd.Host.Server.Config;
 /// <summary>The retention of automatic compaction. At most one of the two values is set.</summary>
 internal sealed record AutoCompaction(TimeSpan? Period, long? Revisions, bool NearQuota = true)
 {
+    private const NumberStyles Signed = NumberStyles.AllowLeadingSign;
+
     public static readonly AutoCompaction Default = new(null, null);
 
     /// <summary>An explicit retention of 0, which keeps everything as in etcd.</summary>
@@ -17,11 +19,11 @@ internal sealed record AutoCompaction(TimeSpan? Period, long? Revisions, bool Ne
     {
         switch (mode)
         {
-            case "periodic" or "revision" when retention.Length == 0:
+            case "" or "periodic" or "revision" when retention.Length == 0:
                 return Default;
-            case "periodic":
-                if (long.TryParse(retention, NumberStyles.None, CultureInfo.InvariantCulture, out var hours)
-                    && hours <= TimeSpan.MaxValue.TotalHours)
+            case "" or "periodic":
+                if (long.TryParse(retention, Signed, CultureInfo.InvariantCulture, out var hours)
+                    && hours >= 0 && hours <= TimeSpan.MaxValue.TotalHours)
                 {
                     return hours == 0 ? Off : new AutoCompaction(TimeSpan.FromHours(hours), null);
                 }
@@ -29,14 +31,16 @@ internal sealed record AutoCompaction(TimeSpan? Period, long? Revisions, bool Ne
                 return GoDuration.TryParse(retention, out var period) && period >= TimeSpan.Zero
                     ? period == TimeSpan.Zero ? Off : new AutoCompaction(period, null)
                     : throw new ConfigException($"error parsing CompactionRetention: time: invalid duration \"{retention}\"");
+            case "revision" when GoDuration.TryParse(retention, out var time) && time >= TimeSpan.Zero:
+                // etcd keeps as many revisions as the time has nanoseconds, and so never compacts.
+                return time == TimeSpan.Zero ? Off : Default;
             case "revision":
-                return long.TryParse(retention, NumberStyles.None, CultureInfo.InvariantCulture, out var revisions)
+                return long.TryParse(retention, Signed, CultureInfo.InvariantCulture, out var revisions)
+                    && revisions >= 0
                     ? revisions == 0 ? Off : new AutoCompaction(null, revisions)
                     : throw new ConfigException($"error parsing CompactionRetention: \"{retention}\" is not a valid number of revisions");
             default:
-                throw new ConfigException(
-                    (mode.Length == 0 ? "undefined auto-compaction-mode" : $"unknown auto-compaction-mode \"{mode}\"")
-                    + ": expected periodic or revision");
+                throw new ConfigException($"unknown auto-compaction-mode \"{mode}\": expected periodic or revision");
         }
     }
 }

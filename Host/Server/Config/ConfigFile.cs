@@ -10,8 +10,8 @@ namespace ActorEtcd.Host.Server.Config;
 /// </summary>
 internal static class ConfigFile
 {
-    // The fields of these sections and their equivalent flags.
-    private static readonly Dictionary<string, Dictionary<string, string>> Sections = new()
+    /// <summary>The fields of these sections and their equivalent flags.</summary>
+    internal static readonly Dictionary<string, Dictionary<string, string>> Sections = new()
     {
         ["client-transport-security"] = new()
         {
@@ -208,6 +208,13 @@ internal static class ConfigFile
         }
 
         var text = TextOf(path, name, field, flag);
+
+        // As in etcd, an empty text leaves the default.
+        if (text.Length == 0)
+        {
+            return;
+        }
+
         if (FlagSyntax.FaultOf(flag, text) is { } fault)
         {
             throw new ConfigException(flag.Kind is FlagKind.Urls or FlagKind.UrlsOrNone
@@ -215,11 +222,7 @@ internal static class ConfigFile
                 : $"{path}: line {field.Line}: invalid value \"{text}\" for the field {name}: {fault}");
         }
 
-        // As in etcd, an empty text leaves the default.
-        if (text.Length > 0)
-        {
-            given[flag.Name] = text;
-        }
+        given[flag.Name] = text;
     }
 
     private static string TextOf(string path, string name, YamlField field, FlagDefinition flag)

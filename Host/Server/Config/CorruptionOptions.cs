@@ -14,7 +14,7 @@ internal sealed record CorruptionOptions(bool CheckAtStart, bool ChecksCompactio
     public static CorruptionOptions Read(FlagValues flags, FeatureGates gates) => new(
         gates.IsEnabled(FeatureGates.InitialCorruptCheck),
         gates.IsEnabled(FeatureGates.CompactHashCheck),
-        flags.Duration("compact-hash-check-time") is { Ticks: > 0 } time
+        flags.Interval("compact-hash-check-time") is { Ticks: > 0 } time
             ? time
             : throw new ConfigException($"--compact-hash-check-time must be >0 (set to {flags.Text("compact-hash-check-time")})"));
 }

@@ -27,22 +27,28 @@ public sealed record EtcdUrl(string Scheme, string Host, int Port)
             .Distinct()
             .OrderBy(static url => url.ToString(), StringComparer.Ordinal)
             .ToArray();
-        return urls.Length > 0 ? urls : throw new ConfigException("no valid URLs given");
+
+        // An unset variable leaves no host, which must not come to mean all interfaces.
+        return urls.FirstOrDefault(static url => url.Host.Length == 0) is { } hostless
+            ? throw new ConfigException($"URL has no host: {hostless}; to listen on all interfaces, write 0.0.0.0")
+            : urls.Length > 0 ? urls : throw new ConfigException("no valid URLs given");
     }
 
     /// <exception cref="ConfigException">The text is not a valid URL.</exception>
     public static EtcdUrl Parse(string text, bool allowsSockets = true)
     {
-        var schemeEnd = text.IndexOf("://", StringComparison.Ordinal);
-        var scheme = schemeEnd < 0 ? string.Empty : text[..schemeEnd];
-        if (scheme is not ("http" or "https"))
+        text = text.Trim();
+        var schemeEnd = text.IndexOf(':', StringComparison.Ordinal);
+        var scheme = schemeEnd < 0 ? string.Empty : text[..schemeEnd].ToLowerInvariant();
+        var hasSlashes = text.AsSpan(schemeEnd + 1).StartsWith("//");
+        var rest = text[(schemeEnd + (hasSlashes ? 3 : 1))..];
+        if (scheme is not ("http" or "https") || !hasSlashes)
         {
             return scheme is "unix" or "unixs"
-                ? ParseSocket(scheme, text, allowsSockets)
+                ? ParseSocket(scheme, rest, text, allowsSockets)
                 : throw new ConfigException($"URL scheme must be http, https, unix, or unixs: {text}");
         }
 
-        var rest = text[(schemeEnd + 3)..];
         if (rest.Contains('/', StringComparison.Ordinal))
         {
             throw new ConfigException($"URL must not contain a path: {text}");
@@ -101,9 +107,8 @@ public sealed record EtcdUrl(string Scheme, string Host, int Port)
             : $"{Scheme}://{Host}:{Port}";
 
     // etcd 3.4 wants "host:port" here too, which is the name of a socket in the working directory; later versions any path.
-    private static EtcdUrl ParseSocket(string scheme, string text, bool allowsSockets)
+    private static EtcdUrl ParseSocket(string scheme, string path, string text, bool allowsSockets)
     {
-        var path = text[(scheme.Length + "://".Length)..];
         return !allowsSockets ? throw new ConfigException($"URL scheme must be http or https: {text}")
             : path.Length == 0 ? throw new ConfigException($"URL has no socket path: {text}")
             : new EtcdUrl(scheme, path, Port: 0);

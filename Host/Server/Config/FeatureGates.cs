@@ -26,6 +26,7 @@ internal sealed class FeatureGates
         ("LeaseCheckpoint", false, true, "leases are always checkpointed."),
         ("LeaseCheckpointPersist", false, true, "lease checkpoints are always persisted."),
         ("FastLeaseKeepAlive", true, false, "the leader always renews leases in memory."),
+        ("NonBlockingDefrag", true, false, "defragmentation does not block requests."),
     ];
 
     private static readonly (string Flag, string Feature)[] OldFlags =

@@ -58,8 +58,9 @@ public static class FlagParser
             return new FlagValues(definitions, given);
         }
 
-        var file = given.GetValueOrDefault(ConfigFileFlag)
-            ?? environment.GetValueOrDefault(definitions[ConfigFileFlag].EnvironmentVariable);
+        var file = given.GetValueOrDefault(ConfigFileFlag) is { Length: > 0 } named
+            ? named
+            : environment.GetValueOrDefault(definitions[ConfigFileFlag].EnvironmentVariable);
         if (!string.IsNullOrEmpty(file))
         {
             var fromFile = ConfigFile.Read(file, definitions, warn);
@@ -213,7 +214,7 @@ public static class FlagParser
                 // Without the value, which may be a secret, such as Bitnami's ETCD_ROOT_PASSWORD.
                 warn($"unrecognized environment variable {variable}");
             }
-            else if (given.ContainsKey(flag.Name))
+            else if (value.Length > 0 && given.ContainsKey(flag.Name))
             {
                 throw new ConfigException(
                     $"conflicting environment variable \"{variable}\" is shadowed by corresponding command-line flag "

@@ -15,8 +15,7 @@ internal static class FlagSyntax
         FlagKind.Signed => GoInteger.TryParse(value, out var number) && number <= long.MaxValue ? null : ParseError,
         FlagKind.Switch => GoText.ParseBool(value) is null ? $"{ParseError}; expected true or false" : null,
         FlagKind.Duration => GoDuration.TryParse(value, out _) ? null : ParseError,
-        FlagKind.Urls => FaultOfUrls(value),
-        FlagKind.UrlsOrNone => value.Length == 0 ? null : FaultOfUrls(value),
+        FlagKind.Urls or FlagKind.UrlsOrNone => value.Length == 0 ? null : FaultOfUrls(value),
         FlagKind.Origins => value is "" or "*" ? null : FaultOfUrls(string.Join(',', value.Split(',').Where(static origin => origin != "*")), allowsSockets: false),
         FlagKind.Choice when FixedChoices.Find(flag.Choices, value) is null
             => $"invalid value; {FixedChoices.Expected(flag.Choices)}",

@@ -55,17 +55,26 @@ public sealed class FlagValues
                 ? (long)Int128.Min(number, max)
                 : throw Invalid(name, max == long.MaxValue ? $"a whole number of at least {min}" : $"a whole number from {min} to {max}");
 
+    /// <summary>A limit of etcd, which takes any number: people write a huge one for no limit.</summary>
+    internal long Limit(string name, long min, long max) => Math.Clamp(Number(name, min: long.MinValue), min, max);
+
+    /// <summary>A time of etcd, which takes any: a negative one means zero.</summary>
+    internal TimeSpan Interval(string name) => GoDuration.TryParse(Text(name), out var time)
+        ? TimeSpan.FromTicks(Math.Max(time.Ticks, 0))
+        : throw Invalid(name, "a duration such as 10s");
+
     /// <summary>A time that is not negative.</summary>
     internal TimeSpan Duration(string name)
         => GoDuration.TryParse(Text(name), out var duration) && duration >= TimeSpan.Zero
             ? duration
             : throw Invalid(name, "a duration such as 10s, not below zero");
 
+    /// <summary>As in etcd, an empty value leaves the default.</summary>
     internal IReadOnlyList<EtcdUrl> Urls(string name)
     {
         try
         {
-            return EtcdUrl.ParseList(Text(name));
+            return EtcdUrl.ParseList(TextOrNull(name) ?? _definitions[name].Default);
         }
         catch (ConfigException error)
         {

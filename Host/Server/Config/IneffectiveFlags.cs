@@ -227,6 +227,8 @@ internal sealed class IneffectiveFlags
     {
         _warnings.AddRange(_options.Features.WarningsFor(_flags));
         Warn(!_options.ExtensiveMetrics, "expected basic or extensive.", ["metrics"]);
+        const string notACount = "the mode is revision, so give a number, or set --auto-compaction-mode=periodic.";
+        Warn(_options.AutoCompaction == AutoCompaction.Default, notACount, ["auto-compaction-retention"]);
         if (_options.EnableDashboard && _flags.IsGiven("enable-dashboard") && !_options.EnableGateway)
         {
             _warnings.Add("--enable-dashboard has no effect: it needs --enable-grpc-gateway.");

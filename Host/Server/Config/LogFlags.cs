@@ -32,7 +32,7 @@ internal static class LogFlags
             Threshold = flags.Switch("debug") ? LogSeverity.Debug : SeverityOf(flags.Text("log-level")),
             IsJson = flags.Text("log-format") switch
             {
-                "json" => true,
+                "json" or "" => true,
                 "console" => false,
                 var other => throw new ConfigException($"unknown log format: {other}, supported values json, console"),
             },

@@ -31,5 +31,5 @@ public sealed record ProxyOptions(
         Milliseconds(flags, "proxy-read-timeout"));
 
     private static TimeSpan Milliseconds(FlagValues flags, string name)
-        => TimeSpan.FromMilliseconds(flags.Number(name, max: int.MaxValue));
+        => TimeSpan.FromMilliseconds(flags.Limit(name, 0, int.MaxValue));
 }

@@ -68,7 +68,7 @@ public static partial class ServerFlags
             new("compaction-sleep-interval", FlagKind.Duration, "0s", Heirs.All, "Pause between two compaction batches.") { Notice = Slices },
             new("bootstrap-defrag-threshold-megabytes", FlagKind.Number, "0", Heirs.All, "Free space in MB above which the database is defragmented at start.") { Notice = "space is reclaimed while the server runs." },
             new("downgrade-check-time", FlagKind.Duration, "5s", Heirs.All, "Interval between checks of the downgrade status.") { Notice = "members notify each other of a completed downgrade." },
-            new("v2-deprecation", FlagKind.Choice, "write-only", Heirs.All, "Deprecation phase of the v2 store.") { Choices = ["not-yet", "write-only", "write-only-drop-data", "gone"], Notice = "the v2 API is not retired here." },
+            new("v2-deprecation", FlagKind.Choice, "write-only", Heirs.All, "Deprecation phase of the v2 store.") { Choices = ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"], Notice = "the v2 API is not retired here." },
             new("next-cluster-version-compatible", FlagKind.Switch, "false", Heirs.All, "Let members of the next version join.") { Notice = "they are always allowed to join." },
             new("experimental-enable-v2v3", FlagKind.Text, "", Heirs.All, "Prefix of v2 keys in the v3 store.") { Notice = "the v2 API uses a separate keyspace." },
         ]);

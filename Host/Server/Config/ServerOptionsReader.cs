@@ -39,7 +39,7 @@ public static class ServerOptionsReader
         var advertisePeerUrls = DefaultHost.Advertised(flags, "initial-advertise-peer-urls", "listen-peer-urls");
         var cluster = flags.Text("initial-cluster") is { Length: > 0 } given
             ? given
-            : string.Join(',', advertisePeerUrls.Select(url => $"{name}={url}"));
+            : string.Join(',', advertisePeerUrls.Select(url => $"{Listable(name)}={url}"));
         var protocol = TlsProtocol.Parse(flags.Text("tls-min-version"), flags.Text("tls-max-version"), flags.Text("cipher-suites"));
         var clientTls = ClientTlsOf(flags, protocol);
         var clientAutoTls = clientTls is null && flags.Switch("auto-tls");
@@ -75,9 +75,9 @@ public static class ServerOptionsReader
                 Streams: flags.Number("max-client-streams", max: int.MaxValue),
                 Watchers: flags.Number("max-client-watchers", max: int.MaxValue),
                 BufferedBytes: flags.Number("max-client-buffer-bytes", max: long.MaxValue / 2)),
-            KeepAliveMinTime = flags.Duration("grpc-keepalive-min-time"),
-            KeepAliveInterval = flags.Duration("grpc-keepalive-interval") is { Ticks: > 0 } interval ? interval : Timeout.InfiniteTimeSpan,
-            KeepAliveTimeout = flags.Duration("grpc-keepalive-timeout"),
+            KeepAliveMinTime = flags.Interval("grpc-keepalive-min-time"),
+            KeepAliveInterval = flags.Interval("grpc-keepalive-interval") is { Ticks: > 0 } interval ? interval : Timeout.InfiniteTimeSpan,
+            KeepAliveTimeout = flags.Interval("grpc-keepalive-timeout"),
             EnableGateway = flags.Switch("enable-grpc-gateway"),
             EnableDashboard = flags.Switch("enable-dashboard"),
             HttpAccess = HttpAccess.Read(flags),
@@ -86,7 +86,7 @@ public static class ServerOptionsReader
             Audit = AuditOf(flags),
             EnablePprof = flags.Switch("enable-pprof"),
             ExtensiveMetrics = flags.Text("metrics") == "extensive",
-            WarningRequestDuration = flags.Duration("warning-unary-request-duration") is { Ticks: > 0 } slow ? slow : WarningRequestDefault,
+            WarningRequestDuration = flags.Interval("warning-unary-request-duration") is { Ticks: > 0 } slow ? slow : WarningRequestDefault,
             Features = gates,
             Corruption = CorruptionOptions.Read(flags, gates),
             Discovery = discovery,
@@ -100,10 +100,10 @@ public static class ServerOptionsReader
             PeerAutoTls = peerAutoTls,
             PeerSkipsAddresses = flags.Switch("peer-skip-client-san-verification"),
             TlsProtocol = protocol,
-            SelfSignedYears = (int)flags.Number("self-signed-cert-validity", min: 1, max: 1000),
+            SelfSignedYears = (int)flags.Limit("self-signed-cert-validity", min: 1, max: 1000),
             AuthTokens = TokenOptions.Parse(
                 flags.Text("auth-token"),
-                TimeSpan.FromSeconds(flags.Number("auth-token-ttl", max: int.MaxValue)),
+                TimeSpan.FromSeconds(flags.Limit("auth-token-ttl", 0, int.MaxValue)),
                 TimeProvider.System),
             AuthFile = AuthFileOf(flags),
             BcryptCost = BcryptCostOf(flags.Number("bcrypt-cost", min: int.MinValue)),
@@ -138,7 +138,14 @@ public static class ServerOptionsReader
 
     private static InitialMember Find(IEnumerable<InitialMember> cluster, string name)
         => cluster.FirstOrDefault(member => member.Name == name)
-            ?? throw new ConfigException($"couldn't find local name \"{name}\" in the initial cluster configuration");
+            ?? throw new ConfigException(
+                $"couldn't find local name \"{Listable(name)}\" in the initial cluster configuration");
+
+    /// <exception cref="ConfigException">No <c>--initial-cluster</c> can hold the name.</exception>
+    private static string Listable(string name) => name is [not ' ', ..] && !name.AsSpan().ContainsAny(',', '=')
+        ? name
+        : throw new ConfigException(
+            $"invalid value \"{name}\" for flag --name: expected a name without a comma, = or a leading space");
 
     private static void CheckTimes(long heartbeat, long election)
     {

@@ -15,11 +15,12 @@ internal static class SharedFlags
         => SettingTable.All.Aggregate(SettingValues.Default, (values, row) => row switch
         {
             Setting<bool> isOn => values.With(isOn, flags.Switch(row.Flag)),
+            Setting<int> limit when row.IsLimit => values.With(limit, (int)flags.Limit(row.Flag, row.Min, row.Max)),
             Setting<int> number => values.With(number, (int)flags.Number(row.Flag, row.Min, row.Max)),
             Setting<long> number => values.With(number, flags.Number(row.Flag, row.Min, row.Max)),
             Setting<TimeSpan> time when row.IsInMilliseconds
                 => values.With(time, TimeSpan.FromMilliseconds(flags.Number(row.Flag, max: int.MaxValue))),
-            Setting<TimeSpan> time => values.With(time, flags.Duration(row.Flag)),
+            Setting<TimeSpan> time => values.With(time, flags.Interval(row.Flag)),
             _ => throw new UnreachableException($"--{row.Flag} has a type without a reader"),
         });
 

@@ -42,7 +42,7 @@ public sealed class ServerOptionsSpec
     [InlineData("Nothing=true", "invalid value \"Nothing=true\" for flag -feature-gates: unrecognized feature gate: Nothing"
         + "; expected InitialCorruptCheck, CompactHashCheck, SetMemberLocalAddr, PriorityRequest, "
         + "StopGRPCServiceOnDefrag, TxnModeWriteWithSharedBuffer, LeaseCheckpoint, LeaseCheckpointPersist, "
-        + "FastLeaseKeepAlive, AllAlpha or AllBeta")]
+        + "FastLeaseKeepAlive, NonBlockingDefrag, AllAlpha or AllBeta")]
     [InlineData("CompactHashCheck=x", "invalid value \"CompactHashCheck=x\" for flag -feature-gates: invalid value of CompactHashCheck=x: expected true or false")]
     public void Feature_gates_that_cannot_be_read_end_as_an_unreadable_command_line(string gates, string message)
     {
@@ -77,7 +77,9 @@ public sealed class ServerOptionsSpec
     [InlineData("--log-level=loud", "unknown level \"loud\"")]
     [InlineData("--compat-version=4", "expected a version")]
     [InlineData("--grpc-keepalive-min-time=often", "invalid value \"often\" for flag -grpc-keepalive-min-time: parse error")]
-    [InlineData("--grpc-keepalive-min-time=-1s", "a duration such as 10s, not below zero")]
+    [InlineData("--listen-peer-urls=http://:2380", "URL has no host")]
+    [InlineData("--name=a,b", "invalid value \"a,b\" for flag --name")]
+    [InlineData("--name=", "invalid value \"\" for flag --name")]
     [InlineData("--listen-peer-urls=unixs:///a", "cannot listen on TLS for /a")]
     [InlineData("--cors=unix://a", "URL scheme must be http or https: unix://a")]
     [InlineData("--listen-client-urls=unix:// --advertise-client-urls=http://a:1", "URL has no socket path: unix://")]
@@ -149,6 +151,31 @@ public sealed class ServerOptionsSpec
 
     [Fact]
     public void Revision_retention_is_a_count() => Assert.Equal(1000, AutoCompaction.Parse("revision", "1000").Revisions);
+
+    [Fact]
+    public void Revision_retention_that_is_a_time_is_reported_and_left_out()
+    {
+        var options = Read("--auto-compaction-mode=revision", "--auto-compaction-retention=1h");
+
+        Assert.Equal(AutoCompaction.Default, options.AutoCompaction);
+        Assert.Contains(
+            "--auto-compaction-mode=periodic",
+            Assert.Single(IneffectiveFlags.WarningsFor(options)),
+            StringComparison.Ordinal);
+    }
+
+    /// <summary>From the sources of 3.7.5 and 3.8, where SettingVerdictSpec cannot ask the etcd that it runs.</summary>
+    [Theory]
+    [InlineData("--log-format=")]
+    [InlineData("--max-learners=-1")]
+    [InlineData("--self-signed-cert-validity=0")]
+    [InlineData("--snapshot-catchup-entries=4294967295")]
+    [InlineData("--auth-token-ttl=4294967295")]
+    [InlineData("--warning-unary-request-duration=-1s")]
+    [InlineData("--v2-deprecation=write-only-skip-check")]
+    [InlineData("--listen-metrics-urls=unix:/run/metrics")]
+    [InlineData("--feature-gates=NonBlockingDefrag=false")]
+    public void Value_with_which_a_newer_etcd_serves_is_accepted(string argument) => Assert.NotNull(Read(argument));
 
     private static ServerOptions Read(params string[] arguments)
         => ServerOptionsReader.Read(FlagParser.Parse(ServerFlags.All, arguments, new Dictionary<string, string>(), _ => { }));
