@@ -75,7 +75,7 @@ internal sealed class ClientSurface : IClientSurface
             "auth",
             $"failed to reload the changed key of --auth-token, keeping the previous one: {reason}");
         _peers = new PeerMetrics(_registry);
-        _peerStats = new V2PeerStats(_peers);
+        _peerStats = new V2PeerStats(_peers, TimeProvider.System);
         _commits = new CommitMetrics(_registry);
         WalObserver = new WalMetrics(_registry, _commits);
         SnapshotFileObserver = new SnapshotFileMetrics(_registry);

@@ -84,7 +84,7 @@ internal static partial class SystemCalls
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
         while (Fsync(handle) != 0)
         {
-            ThrowUnlessInterrupted("fsync");
+            ThrowUnlessInterrupted("fsync", directory);
         }
     }
 
@@ -211,11 +211,11 @@ internal static partial class SystemCalls
         }
     }
 
-    private static void ThrowUnlessInterrupted(string call)
+    private static void ThrowUnlessInterrupted(string call, string? path = null)
     {
         if (Marshal.GetLastPInvokeError() != Interrupted)
         {
-            throw Failure(call, null);
+            throw Failure(call, path);
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed record CtlVersion(string Text, int Minor)
     /// <summary>Whether <c>--insecure-skip-tls-verify</c> implies TLS for endpoints without a scheme.</summary>
     public bool SkipVerifyImpliesTls => Minor >= 6;
 
+    /// <summary>Whether the fields of a status have the term twice, as well as in their header.</summary>
+    public bool RepeatsTerm => Minor < 6;
+
     /// <summary>Tables are drawn with box characters.</summary>
     public bool DrawsBoxes => Minor >= 7;
 

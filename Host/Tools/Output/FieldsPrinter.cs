@@ -99,7 +99,7 @@ internal sealed class FieldsPrinter(PrinterOptions options) : CtlPrinter("fields
             Field("Leader", Decimal(status.Leader));
             Field("IsLearner", CtlRows.Bool(status.IsLearner));
             Field("RaftIndex", Decimal(status.RaftIndex));
-            Field("RaftTerm", Decimal(status.RaftTerm));
+            FieldIf(Version.RepeatsTerm, "RaftTerm", Decimal(status.RaftTerm));
             Field("RaftAppliedIndex", Decimal(status.RaftAppliedIndex));
             Field("Errors", $"[{string.Join(' ', status.Errors)}]");
             Field("Endpoint", GoText.Quote(endpoint));

@@ -5,27 +5,25 @@ namespace ActorEtcd.Host.Server.Api.V2;
 
 /// <summary>Peer statistics for <c>/v2/stats</c>. Updated from the transport and Raft actor threads.</summary>
 /// <param name="next">The next observer in the chain.</param>
-internal sealed class V2PeerStats(IPeerTrafficObserver next) : IPeerTrafficObserver
+internal sealed class V2PeerStats(IPeerTrafficObserver next, TimeProvider time) : IPeerTrafficObserver
 {
     private readonly ConcurrentDictionary<MemberId, V2FollowerStats> _followers = new();
-    private long _sent;
-    private long _received;
 
-    public long Sent => Volatile.Read(ref _sent);
+    public V2Traffic Sent { get; } = new("send", time);
 
-    public long Received => Volatile.Read(ref _received);
+    public V2Traffic Received { get; } = new("recv", time);
 
     public IReadOnlyDictionary<MemberId, V2FollowerStats> Followers => _followers;
 
     void IPeerTrafficObserver.Sent(MemberId to, int bytes)
     {
-        Interlocked.Increment(ref _sent);
+        Sent.Add(bytes);
         next.Sent(to, bytes);
     }
 
     void IPeerTrafficObserver.Received(MemberId from, int bytes)
     {
-        Interlocked.Increment(ref _received);
+        Received.Add(bytes);
         next.Received(from, bytes);
     }
 

@@ -67,7 +67,7 @@ internal sealed class V2StatsEndpoint(EtcdNode node, string name, V2PeerStats pe
         string uptime = GoDurationText.Of(time.GetUtcNow() - since);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{{\"name\":{V2Json.Text(name)},\"id\":\"{Hex(node.Settings.Raft.Id)}\",\"state\":\"State{status.Role}\",\"startTime\":\"{Text(_started)}\",\"leaderInfo\":{{\"leader\":\"{leader}\",\"uptime\":\"{uptime}\",\"startTime\":\"{Text(since)}\"}},\"recvAppendRequestCnt\":{peers.Received},\"sendAppendRequestCnt\":{peers.Sent}}}");
+            $"{{\"name\":{V2Json.Text(name)},\"id\":\"{Hex(node.Settings.Raft.Id)}\",\"state\":\"State{status.Role}\",\"startTime\":\"{Text(_started)}\",\"leaderInfo\":{{\"leader\":\"{leader}\",\"uptime\":\"{uptime}\",\"startTime\":\"{Text(since)}\"}},{peers.Received.ToJsonFields()},{peers.Sent.ToJsonFields()}}}");
     }
 
     private string Leader()

@@ -131,6 +131,7 @@ public sealed partial class V2ClusterSpec : IAsyncLifetime, IDisposable
         string self = await Http.GetStringAsync(UrlOf(follower, "/v2/stats/self"));
         Assert.Contains($"\"name\":\"{follower.Settings.Name}\"", self, StringComparison.Ordinal);
         Assert.Contains("\"state\":\"StateFollower\"", self, StringComparison.Ordinal);
+        Assert.Contains("\"recvPkgRate\":", self, StringComparison.Ordinal);
         string leaderId = Id().Match(await Http.GetStringAsync(UrlOf(leader, "/v2/stats/self"))).Groups["id"].Value;
         Assert.Contains($"\"leaderInfo\":{{\"leader\":\"{leaderId}\"", self, StringComparison.Ordinal);
         using HttpResponseMessage refused = await Http.GetAsync(UrlOf(follower, "/v2/stats/leader"));

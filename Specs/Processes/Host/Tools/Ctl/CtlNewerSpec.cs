@@ -66,7 +66,9 @@ public sealed class CtlNewerSpec : IAsyncLifetime
         string older = Utf8(await RunAsync("endpoint", "status", "-w", "table", "--compat-version=3.5.0"));
         Assert.DoesNotContain("STORAGE VERSION", older, StringComparison.Ordinal);
         Assert.StartsWith("+", older, StringComparison.Ordinal);
-        Assert.Contains("\"DowngradeEnabled\" : false", (await RunAsync("endpoint", "status", "-w", "fields")).Succeeded(), StringComparison.Ordinal);
+        string fields = (await RunAsync("endpoint", "status", "-w", "fields")).Succeeded();
+        Assert.Contains("\"DowngradeEnabled\" : false", fields, StringComparison.Ordinal);
+        Assert.Equal(1, fields.AsSpan().Count("\"RaftTerm\""));
         Assert.Contains(", 0%, ", (await RunAsync("endpoint", "status")).Succeeded().Replace(", 100%, ", ", 0%, ", StringComparison.Ordinal), StringComparison.Ordinal);
     }
 
