@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Tools.Platform;
 
@@ -15,22 +16,20 @@ internal sealed partial class TreeWatchdog
     /// <summary>The hidden command of the program that runs the watchdog.</summary>
     public const string Command = "__watchdog";
 
-    private const int FileLocks = 10;
-
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>A process of another user may never die.</summary>
     private static readonly TimeSpan KillTimeout = TimeSpan.FromSeconds(10);
 
     private readonly int _id;
-    private readonly Limit _former;
+    private readonly ResourceLimit _former;
 
     /// <summary>Starts the watchdog, and marks the children of this process until <see cref="EndMarking"/>.</summary>
     /// <exception cref="System.ComponentModel.Win32Exception">The watchdog did not start.</exception>
     public TreeWatchdog()
     {
-        _ = GetLimit(FileLocks, out _former);
-        long mark = Random.Shared.NextInt64((long)Math.Min(_former.Hard, long.MaxValue));
+        _former = ResourceLimit.Of(ResourceLimit.FileLocks) ?? default;
+        long mark = Random.Shared.NextInt64((long)Math.Min((ulong)_former.Hard, long.MaxValue));
         string[] arguments =
         [
             "actor-etcd", .. OwnedProcess.AssemblyArguments, Command,
@@ -45,7 +44,7 @@ internal sealed partial class TreeWatchdog
 
         // This path outlasts an upgrade of the program, and gives the process a name that "killall etcdctl" misses.
         _id = PosixSpawn.StartInOwnSession("/proc/self/exe", arguments, environment);
-        _ = SetLimit(FileLocks, _former with { Soft = (ulong)mark });
+        _ = (_former with { Soft = (nuint)mark }).TrySet(ResourceLimit.FileLocks);
     }
 
     /// <summary>The watchdog's own process.</summary>
@@ -61,7 +60,7 @@ internal sealed partial class TreeWatchdog
     }
 
     /// <summary>This process may itself be the command of a lock, whose mark it must keep.</summary>
-    public void EndMarking() => _ = SetLimit(FileLocks, _former);
+    public void EndMarking() => _ = _former.TrySet(ResourceLimit.FileLocks);
 
     public void Dismiss() => PosixSpawn.End(_id);
 
@@ -82,13 +81,4 @@ internal sealed partial class TreeWatchdog
 
     [LibraryImport("libc", EntryPoint = "getppid")]
     private static partial int GetParentId();
-
-    [LibraryImport("libc", EntryPoint = "getrlimit")]
-    private static partial int GetLimit(int resource, out Limit limit);
-
-    [LibraryImport("libc", EntryPoint = "setrlimit")]
-    private static partial int SetLimit(int resource, in Limit limit);
-
-    [StructLayout(LayoutKind.Sequential)]
-    private readonly record struct Limit(ulong Soft, ulong Hard);
 }
