@@ -34,8 +34,8 @@ internal sealed class PeerHttp(
         var request = lines?[0].Split(' ', 3);
         var (status, type, body) = request switch
         {
-            // Only web pages send an origin, and none is served here.
-            _ when lines?.Any(static line => line.StartsWith("Origin:", StringComparison.OrdinalIgnoreCase)) == true
+            // Nothing here is for a browser, and a page may have led one here under a host name of its own.
+            _ when lines is not null && Browsers.HaveSent(name => HeaderOf(lines, name))
                 => ("403 Forbidden", "text/plain; charset=utf-8", "Forbidden\n"u8.ToArray()),
             ["POST", var target, _] when TakesExit(target) => ("200 OK", "application/json", "{}"u8.ToArray()),
             not ["GET" or "HEAD", _, _] => ("405 Method Not Allowed", "text/plain; charset=utf-8", "Method Not Allowed\n"u8.ToArray()),
@@ -44,13 +44,19 @@ internal sealed class PeerHttp(
         };
         var head = string.Create(
             CultureInfo.InvariantCulture,
-            $"HTTP/1.1 {status}\r\nContent-Type: {type}\r\nContent-Length: {body.Length}\r\n{MembersJson.ClusterIdHeader}: {clusterId:x}\r\nConnection: close\r\n\r\n");
+            $"HTTP/1.1 {status}\r\nContent-Type: {type}\r\nX-Content-Type-Options: nosniff\r\n"
+            + $"Content-Length: {body.Length}\r\n{MembersJson.ClusterIdHeader}: {clusterId:x}\r\n"
+            + $"Connection: close\r\n\r\n");
         stream.Write(Encoding.ASCII.GetBytes(head));
         if (request?[0] != "HEAD")
         {
             stream.Write(body);
         }
     }
+
+    private static string? HeaderOf(string[] lines, string name)
+        => Array.Find(lines, line => line.StartsWith($"{name}:", StringComparison.OrdinalIgnoreCase))
+            ?[(name.Length + 1)..];
 
     // A member that cannot read its data directory knows its URL, but not its id.
     private bool TakesExit(string target)

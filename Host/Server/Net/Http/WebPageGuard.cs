@@ -1,6 +1,7 @@
 using System.Net;
 using ActorEtcd.Host.Server.Config;
 using Microsoft.AspNetCore.Http;
+using static ActorEtcd.Host.Member.Routes.Browsers;
 
 namespace ActorEtcd.Host.Server.Net.Http;
 
@@ -11,10 +12,6 @@ namespace ActorEtcd.Host.Server.Net.Http;
 /// </summary>
 internal sealed class WebPageGuard(HttpAccess access)
 {
-    private const string FetchSite = "Sec-Fetch-Site";
-    private const string FetchMode = "Sec-Fetch-Mode";
-    private const string Engine = "Gecko";
-
     private readonly bool _admitsAllOrigins = access.Origins.Contains(HttpAccess.Any);
     private readonly Uri[] _origins = [.. access.Origins.Select(OriginOf).OfType<Uri>()];
 
@@ -83,20 +80,8 @@ internal sealed class WebPageGuard(HttpAccess access)
             _ => true,
         };
 
-    // A plain-text GET to a page's own host has neither an origin nor Sec-Fetch-Site, but every browser names Gecko.
-    // Libraries for WebSockets send an origin too, and a page cannot change the user agent of that handshake.
     private static bool IsOfBrowser(IHeaderDictionary request)
-        => request.ContainsKey(FetchSite)
-            || request.UserAgent.ToString().Contains(Engine, StringComparison.Ordinal)
-            || (!request.ContainsKey("Sec-WebSocket-Key") && (request.ContainsKey("Origin") || IsDisguised(request)));
-
-    // Firefox lets a page choose the user agent, but not remove Accept-Language. Node.js sends that with
-    // Sec-Fetch-Mode, and Deno with an offer of Brotli. No page can add those, and a browser sends them only together
-    // with Sec-Fetch-Site.
-    private static bool IsDisguised(IHeaderDictionary request)
-        => request.ContainsKey("Accept-Language")
-            && !request.ContainsKey(FetchMode)
-            && !request.AcceptEncoding.ToString().Contains("br", StringComparison.Ordinal);
+        => HaveSent(name => request.TryGetValue(name, out var value) ? value.ToString() : null);
 
     private bool IsOwnName(string host)
         => IPAddress.TryParse(host, out _)
