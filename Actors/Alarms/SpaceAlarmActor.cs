@@ -2,6 +2,7 @@ using ActorEtcd.Apply;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
+using ActorEtcd.Problems;
 using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.Event;
@@ -108,7 +109,7 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
             _log.Warning(
                 "user \"{0}\" has {1} {2}, and all users share {3}, so its requests wait or are refused; "
                 + "check its clients for a leak or a flood, or give the member more resources",
-                share.User,
+                PrintableText.Line(share.User),
                 share.Held,
                 share.What,
                 share.Limit);

@@ -4,6 +4,7 @@ using System.Runtime.ExceptionServices;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Problems;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -106,7 +107,8 @@ internal sealed class EmbeddedMember : IExtension
     private static MemberLog LogOf(ActorSystem system)
     {
         var log = Logging.GetLogger(system, "etcd");
-        return (level, message, fields) => log.Log(level, cause: null, message + string.Concat(fields.Select(static field => $", {field.Name}: {field.Value}")));
+        return (level, message, fields) => log.Log(level, cause: null, PrintableText.Line(
+            message + string.Concat(fields.Select(static field => $", {field.Name}: {field.Value}"))));
     }
 
     private static IServerPlugin LoadPlugin(string name, object[] arguments)

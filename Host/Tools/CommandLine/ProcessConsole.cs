@@ -22,8 +22,8 @@ internal static class ProcessConsole
         int exitCode = await run(new CtlConsole
         {
             In = StandardInput.Open(),
-            Out = new CtlWriter(StandardOutput.Open()),
-            Error = new CtlWriter(StandardOutput.OpenError()),
+            Out = new CtlWriter(StandardOutput.Open(), isTerminal: !Console.IsOutputRedirected),
+            Error = new CtlWriter(StandardOutput.OpenError(), isTerminal: !Console.IsErrorRedirected),
             Environment = RawCommandLine.Variables(),
             ProgramName = programName,
             IsProcess = true,

@@ -42,7 +42,7 @@ internal sealed class CtlProgress : IDisposable
             }
 
             _lastDrawn = Stopwatch.GetTimestamp();
-            _error.Write("\r\x1b[K" + Line(done, total, Stopwatch.GetElapsedTime(_begin)));
+            _error.WriteControl("\r\x1b[K" + Line(done, total, Stopwatch.GetElapsedTime(_begin)));
             _error.Flush();
         }
     }

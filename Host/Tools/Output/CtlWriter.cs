@@ -1,5 +1,6 @@
 using System.Text;
 using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Problems;
 using Google.Protobuf;
 
 namespace ActorEtcd.Host.Tools.Output;
@@ -10,16 +11,18 @@ internal sealed class CtlWriter
     private const int FlushAt = 64 << 10;
 
     private readonly Stream _stream;
+    private readonly bool _isTerminal;
     private readonly Lock _gate = new();
     private byte[] _buffer = new byte[4096];
     private int _count;
 
-    public CtlWriter(Stream stream)
-    {
-        _stream = stream;
-    }
+    /// <param name="isTerminal">Whether to escape control characters. A pipe or a file gets the exact bytes.</param>
+    public CtlWriter(Stream stream, bool isTerminal = false) => (_stream, _isTerminal) = (stream, isTerminal);
 
-    public void Write(string text)
+    public void Write(string text) => WriteControl(_isTerminal ? PrintableText.Lines(text) : text);
+
+    /// <summary>Writes the program's own sequences for a terminal, which are never escaped.</summary>
+    public void WriteControl(string text)
     {
         lock (_gate)
         {
@@ -35,6 +38,12 @@ internal sealed class CtlWriter
 
     public void Write(ReadOnlySpan<byte> bytes)
     {
+        if (_isTerminal)
+        {
+            Write(LosslessUtf8.Decode(bytes));
+            return;
+        }
+
         lock (_gate)
         {
             bytes.CopyTo(Reserve(bytes.Length));

@@ -1,3 +1,4 @@
+using ActorEtcd.Problems;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Event;
@@ -26,7 +27,7 @@ internal sealed class StoreLogActor : UntypedActor
         }
         else if (message is LogEvent happened && LevelOf(happened) is var level && _log.IsEnabled(level))
         {
-            _log.Log(level, happened.Cause, "{Message}", OptionNames.In($"{happened.Message}"));
+            _log.Log(level, happened.Cause, "{Message}", PrintableText.Line(OptionNames.In($"{happened.Message}")));
         }
     }
 

@@ -269,7 +269,7 @@ internal sealed class JsonGateway
     {
         if (status.Code == StatusCode.Unauthenticated && _errors.IsGatewayV2)
         {
-            http.ResponseHeaders.WWWAuthenticate = status.Message;
+            http.ResponseHeaders.WWWAuthenticate = GrpcMessageText.Encode(status.Message);
         }
 
         return http.RespondAsync(_errors.HttpStatusOf(status.Code), JsonType, _errors.Body(status));

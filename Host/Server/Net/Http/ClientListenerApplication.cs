@@ -80,6 +80,8 @@ internal sealed class ClientListenerApplication(
     {
         try
         {
+            // Responses carry users' text, so no browser may guess that one is a page or a script.
+            call.ResponseHeaders.XContentTypeOptions = "nosniff";
             if (_pages.RefusalOf(call.RequestHeaders, isTls: call.Scheme == "https") is var (status, text))
             {
                 await call.ErrorAsync(status, text);

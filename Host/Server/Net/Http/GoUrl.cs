@@ -59,12 +59,17 @@ internal static class GoUrl
     }
 
     /// <summary>A path with escapes.</summary>
-    public static string EscapePath(string path)
+    public static string EscapePath(string path) => Escape(path, PathPunctuation);
+
+    /// <summary>A raw query with escapes for what is invalid in a URL, and so could end a header or a link.</summary>
+    public static string EscapeQuery(string query) => Escape(query, PathPunctuation + "%?!*()[]");
+
+    private static string Escape(string text, string punctuation)
     {
         var escaped = new StringBuilder();
-        foreach (byte b in Encoding.UTF8.GetBytes(path))
+        foreach (byte b in Encoding.UTF8.GetBytes(text))
         {
-            if (char.IsAsciiLetterOrDigit((char)b) || PathPunctuation.Contains((char)b, StringComparison.Ordinal))
+            if (char.IsAsciiLetterOrDigit((char)b) || punctuation.Contains((char)b, StringComparison.Ordinal))
             {
                 escaped.Append((char)b);
             }

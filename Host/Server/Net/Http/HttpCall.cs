@@ -197,8 +197,5 @@ internal sealed class HttpCall : IRemoteCaller
 
     /// <summary>An error as Go's net/http writes it: the text and a line end, as plain text.</summary>
     public ValueTask ErrorAsync(int status, string text)
-    {
-        _response.Headers.XContentTypeOptions = "nosniff";
-        return RespondAsync(status, "text/plain; charset=utf-8", text + "\n");
-    }
+        => RespondAsync(status, "text/plain; charset=utf-8", text + "\n");
 }

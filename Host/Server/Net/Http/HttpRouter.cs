@@ -104,7 +104,8 @@ internal sealed class HttpRouter(IHttpGuard? guard = null)
 
     private static ValueTask RedirectAsync(HttpCall call, string path)
     {
-        string location = GoUrl.EscapePath(path) + (call.RawQuery.Length > 0 ? "?" + call.RawQuery : string.Empty);
+        string query = call.RawQuery.Length > 0 ? "?" + GoUrl.EscapeQuery(call.RawQuery) : string.Empty;
+        string location = GoUrl.EscapePath(path) + query;
         call.ResponseHeaders.Location = location;
         if (!HttpMethods.IsGet(call.Method) && !HttpMethods.IsHead(call.Method))
         {

@@ -84,7 +84,6 @@ internal sealed class ProbeEndpoint
         }
 
         string text = call.Query.ContainsKey("verbose") ? report.ToString() : string.Empty;
-        call.ResponseHeaders.XContentTypeOptions = "nosniff";
         await call.RespondAsync(StatusCodes.Status200OK, "text/plain; charset=utf-8", text + "ok\n");
     }
 }

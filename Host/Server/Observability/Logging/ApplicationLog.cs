@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Problems;
 using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.Server.Observability.Logging;
@@ -22,7 +23,7 @@ internal sealed class ApplicationLog(ILogger logger)
         }
 
         // The message is not a template: it may contain braces.
-        var text = message;
+        var text = PrintableText.Line(message);
         List<KeyValuePair<string, object?>> state = [new("caller", caller)];
         foreach (var (name, value) in fields)
         {

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorEtcd.Host.Server.Observability.Logging;
+using ActorEtcd.Problems;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Logging;
@@ -163,7 +164,8 @@ public sealed class LogWriter : IDisposable
         LogSeverity severity, string caller, string message, ReadOnlySpan<(string Name, object? Value)> fields)
     {
         var text = new StringBuilder();
-        text.Append(Timestamp(_time.GetLocalNow())).Append('\t').Append(NameOf(severity)).Append('\t').Append(caller).Append('\t').Append(message);
+        text.Append(Timestamp(_time.GetLocalNow())).Append('\t').Append(NameOf(severity)).Append('\t');
+        text.Append(caller).Append('\t').Append(PrintableText.Line(message));
         if (!fields.IsEmpty)
         {
             text.Append("\t{");
@@ -188,7 +190,9 @@ public sealed class LogWriter : IDisposable
         _ => Quoted(Convert.ToString(value, CultureInfo.InvariantCulture) ?? string.Empty),
     };
 
-    private static string Quoted(string text) => $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+    // From bytes, because the encoder throws for a string that was cut within a surrogate pair.
+    private static string Quoted(string text)
+        => $"\"{JsonEncodedText.Encode(Encoding.UTF8.GetBytes(text), JsonOptions.Encoder)}\"";
 
     /// <summary>Formats a time as zap does, with its offset from UTC.</summary>
     internal static string Timestamp(DateTimeOffset now)

@@ -126,7 +126,9 @@ internal sealed class TopCommand(CtlContext context, ClusterClientOptions option
         {
             while (true)
             {
-                context.Out.Write(BeginFrame + Frame(report) + EndFrame);
+                context.Out.WriteControl(BeginFrame);
+                context.Out.Write(Frame(report));
+                context.Out.WriteControl(EndFrame);
                 context.Out.Flush();
                 await Task.Delay(context.Flags.Duration("interval"), interrupted).ConfigureAwait(false);
                 report = await CollectAsync().WaitAsync(interrupted).ConfigureAwait(false);

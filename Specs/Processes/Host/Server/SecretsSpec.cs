@@ -7,6 +7,7 @@ using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Processes.Host.Server.Dashboard;
 using ActorEtcd.Specs.Processes.Host.Tools.Ctl;
+using ActorEtcd.Specs.Processes.Host.Tools.GrpcProxy;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
@@ -32,6 +33,14 @@ public sealed class SecretsSpec : IDisposable
     private readonly TempDir _secrets = new();
     private readonly HttpClient _http = new();
     private readonly List<(string Source, string Text)> _seen = [];
+
+    /// <summary>The paths of all HTTP routes.</summary>
+    internal static IEnumerable<string> Paths => typeof(HttpRoutes).GetFields(BindingFlags.Public | BindingFlags.Static)
+        .Select(static member => member.GetValue(null))
+        .OfType<Route>()
+        .Select(static route => route.Path)
+        .Append("/debug/pprof/cmdline")
+        .Distinct();
 
     public void Dispose()
     {
@@ -69,6 +78,7 @@ public sealed class SecretsSpec : IDisposable
             _seen.Add(("dashboard", dashboard.Log));
         }
 
+        await UseGrpcProxyAsync();
         await ReadEmbeddedConfigurationAsync();
         await member.EndAsync();
         _seen.Add(("member", member.Log));
@@ -100,12 +110,7 @@ public sealed class SecretsSpec : IDisposable
 
     private async Task ReadRoutesAsync(string url)
     {
-        var paths = typeof(HttpRoutes).GetFields(BindingFlags.Public | BindingFlags.Static)
-            .Select(static field => field.GetValue(null))
-            .OfType<Route>()
-            .Select(static route => route.Path)
-            .Append("/debug/pprof/cmdline");
-        foreach (string path in paths.Distinct())
+        foreach (string path in Paths)
         {
             foreach (HttpMethod method in (HttpMethod[])[HttpMethod.Get, HttpMethod.Post])
             {
@@ -138,10 +143,26 @@ public sealed class SecretsSpec : IDisposable
         await RunAsync($"--auth-jwt-token={Mark}jwt get k", succeeds: false);
     }
 
-    private async Task RunAsync(string command, Dictionary<string, string>? environment = null, bool succeeds = true)
+    private async Task UseGrpcProxyAsync()
+    {
+        await using var proxy = ProxyProcess.Start(
+            ServerKind.ActorEtcd, _node.ClientUrl, "--debug", "--experimental-enable-grpc-logging", "--enable-pprof",
+            $"--data-dir={_node.Directory}/proxy");
+        var url = $"http://{proxy.Endpoint}";
+        await RunAsync($"--user=root:{Mark}root user add late:{Mark}late", url: url);
+        await RunAsync($"--user=root:{Mark}root user passwd late --interactive=false", url: url);
+        await RunAsync($"--user=app:{Mark}wrong get k", succeeds: false, url: url);
+        await RunAsync($"--auth-jwt-token={Mark}jwt get k", succeeds: false, url: url);
+        await ReadRoutesAsync(url);
+        await proxy.WaitForLineAsync("UserChangePassword");
+        _seen.Add(("proxy", proxy.Log));
+    }
+
+    private async Task RunAsync(
+        string command, Dictionary<string, string>? environment = null, bool succeeds = true, string? url = null)
     {
         var result = await CtlRun.RunAsync(
-            ["--debug", $"--endpoints={_node.ClientUrl}", .. command.Split(' ')], environment: environment);
+            [$"--endpoints={url ?? _node.ClientUrl}", "--debug", .. command.Split(' ')], $"{Mark}typed\n", environment);
         Assert.True(succeeds == (result.ExitCode == 0), result.All);
         _seen.Add((command.Replace(Mark, string.Empty, StringComparison.Ordinal), result.All));
     }
