@@ -12,6 +12,9 @@ internal sealed record BumpRequest(long Amount) : RaftCommand
     /// <summary>A constant, so that members which are restored separately are equal.</summary>
     public const long DefaultAmount = 1_000_000_000;
 
+    /// <summary>No standby lags this far, so it takes a compaction that is further ahead for a bump.</summary>
+    public const long NoticedAbove = DefaultAmount / 2;
+
     public const long AmountMax = long.MaxValue / 4;
 
     /// <summary><see cref="DefaultAmount"/> as the default of a flag.</summary>

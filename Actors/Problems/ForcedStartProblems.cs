@@ -10,6 +10,10 @@ internal static class ForcedStartProblems
         $"--force-new-cluster needs a member's data, but data directory {dir} is empty",
         "check --data-dir, or start without the flag");
 
+    public static Problem SmallBump(object amount) => new(
+        $"--force-new-cluster with --bump-revision {amount} could repeat revisions, and hide lost writes from standbys",
+        "Leave out --bump-revision, or give at least a billion. 0 keeps the revision, as in etcd");
+
     public static Problem AlsoForced(object id, string url) => new(
         $"--force-new-cluster was also given to member {id} at {url}, and each would become a cluster of its own",
         $"Remove the flag from all of them. If a quorum is gone for good, {Remedies.Recover}");

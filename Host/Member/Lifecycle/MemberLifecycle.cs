@@ -59,6 +59,11 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     {
         if (settings.ForceNewCluster)
         {
+            if (RevisionBump is > 0 and < BumpRequest.DefaultAmount)
+            {
+                throw new StartRefusedException(ForcedStartProblems.SmallBump(RevisionBump));
+            }
+
             Log(LogLevel.WarningLevel, "--force-new-cluster is set: it removes all other members and loses the writes that only they have. Remove the flag before the next start");
         }
 

@@ -129,7 +129,7 @@ internal sealed class SnapshotFetcher(
         /// leaves a record. Ours leaves none, but compacts further ahead than a standby can lag.
         /// </summary>
         public long? LaterBump => Database.BumpedRevision > ViewBefore.Revision ? Database.BumpedRevision
-            : Database.CompactRevision - ViewBefore.Revision > BumpRequest.DefaultAmount / 2 ? Database.CompactRevision
+            : Database.CompactRevision - ViewBefore.Revision > BumpRequest.NoticedAbove ? Database.CompactRevision
             : null;
     }
 }

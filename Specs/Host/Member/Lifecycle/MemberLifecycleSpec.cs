@@ -44,6 +44,16 @@ public sealed class MemberLifecycleSpec : IDisposable
     }
 
     [Fact]
+    public async Task Forced_start_with_a_bump_that_a_standby_would_miss_is_refused()
+    {
+        var lifecycle = new MemberLifecycle(Forced) { RevisionBump = 1000 };
+
+        var refusal = await Assert.ThrowsAsync<StartRefusedException>(() => lifecycle.StartAsync());
+
+        Assert.Contains("--bump-revision 1000", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Restart_of_one_of_several_voters_asks_nobody_and_has_its_commit_index()
     {
         await RunOnceAsync(_rig.Three);
