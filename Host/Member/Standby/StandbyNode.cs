@@ -28,7 +28,7 @@ internal sealed class StandbyNode(EtcdNode node) : IStandbyNode
         {
             yield return Fence.IsFence(alarm)
                 ? $"a standby of this standby has fenced it ({Fence.Describe(alarm)}); if that one was promoted, this one is outdated and must stay fenced; "
-                    + "otherwise abort that promotion, and run 'etcdctl alarm disarm' here if the alarm remains"
+                    + "otherwise abort that promotion, and run 'etcdctl alarm disarm --fence' here if the alarm remains"
                 : $"the standby has an alarm ({Fence.Describe(alarm)}); remove its cause and disarm it";
         }
 

@@ -93,7 +93,7 @@ internal static class CtlCommands
             ],
         },
         CtlCommand.Group("alarm", "Manages alarms.",
-            new("disarm", "Clears all alarms.", MaintenanceCommands.DisarmAsync),
+            new("disarm", "Clears all alarms.", MaintenanceCommands.DisarmAsync, MaintenanceCommands.Fence),
             new("list", "Lists all alarms.", MaintenanceCommands.AlarmsAsync)),
         new("top [prefix]", "Shows usage by key prefix and by client.", TopCommand.RunAsync, TopCommand.Flags) { Description = TopCommand.Description, YieldsPrefixes = true },
         QuotaCommands.Group(),

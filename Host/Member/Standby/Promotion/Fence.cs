@@ -70,7 +70,7 @@ internal sealed class Fence(IPromotionSource source, ulong standbyId)
         IsUnrecorded(alarm, attempts)
             ? $"the source has a fence that this standby has no record of ({Describe(alarm)}); a standby that was copied from or to its data directory may have set it. "
                 + "Run 'etcdctl standby status' at every standby: if one is promoted, the source is outdated and must stay fenced; if one is promoting, finish or abort there; "
-                + "only if neither, run 'etcdctl alarm disarm' at the source"
+                + "only if neither, run 'etcdctl alarm disarm --fence' at the source"
         : IsFence(alarm)
             ? $"another standby has fenced the source ({Describe(alarm)}); if that one was promoted, the source is outdated and must stay fenced; otherwise abort its promotion"
             : $"the source has an alarm ({Describe(alarm)}); remove its cause and disarm it");

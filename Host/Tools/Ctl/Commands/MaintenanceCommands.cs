@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Output;
@@ -17,6 +18,9 @@ internal static class MaintenanceCommands
         EndpointCommands.Cluster,
         CtlFlag.Text("data-dir", "", "Defragment this offline data directory instead of the endpoints."),
     ];
+
+    public static readonly CtlFlag Fence =
+        CtlFlag.Switch("fence", "Also lift a standby's fence. If that standby is promoted, both then accept writes.");
 
     public static Task DisarmAsync(CtlContext context) => AlarmAsync(context, "disarm", AlarmRequest.Types.AlarmAction.Deactivate);
 
@@ -129,6 +133,14 @@ internal static class MaintenanceCommands
     private static async Task DisarmAllAsync(CtlContext context, ClusterClient client)
     {
         var raised = await client.CallAsync(EtcdMethods.Alarm, new AlarmRequest(), context.CommandTimeout, isRead: true).ConfigureAwait(false);
+        if (!context.Flags.Switch(Fence.Name) && await HasFenceAsync(context, client, raised).ConfigureAwait(false))
+        {
+            throw new CtlException(
+                CtlExit.Error,
+                "a standby has fenced this cluster for its promotion, so nothing was disarmed. Run 'etcdctl standby "
+                + "status' at every standby, and add --fence only if none is promoted or promoting");
+        }
+
         var disarmed = new AlarmResponse();
         foreach (var alarm in raised.Alarms)
         {
@@ -143,6 +155,21 @@ internal static class MaintenanceCommands
         }
 
         context.Printer.Print(disarmed);
+    }
+
+    // About one member in two thousand has an id that looks like a fence's.
+    private static async Task<bool> HasFenceAsync(CtlContext context, ClusterClient client, AlarmResponse raised)
+    {
+        ulong[] ids = [.. from alarm in SourceCluster.AlarmsOf(raised) where alarm.IsFence select alarm.Member.Value];
+        if (ids.Length == 0)
+        {
+            return false;
+        }
+
+        var list = await client
+            .CallAsync(EtcdMethods.MemberList, new MemberListRequest(), context.CommandTimeout, isRead: true)
+            .ConfigureAwait(false);
+        return ids.Except(list.Members.Select(static member => member.ID)).Any();
     }
 
     private static async Task DowngradeAsync(CtlContext context, DowngradeRequest.Types.DowngradeAction action, string name)

@@ -122,7 +122,7 @@ internal static class BackupRestoreCommand
         {
             invocation.Progress.Warn("a standby had fenced the cluster for its promotion, so the restored cluster rejects writes. If that standby was promoted, "
                 + "it has the newer data, and without the fence both accept writes. Run `etcdctl standby status` at every standby, "
-                + "and `etcdctl alarm disarm` only if none is promoted or promoting");
+                + "and `etcdctl alarm disarm --fence` only if none is promoted or promoting");
         }
         else if (!state.Applier.Alarms.IsEmpty)
         {

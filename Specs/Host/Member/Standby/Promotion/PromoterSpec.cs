@@ -408,7 +408,7 @@ public sealed class PromoterSpec
 
         if (await new Run(model).AbortAsync() is { } refusal)
         {
-            Assert.True(model.HadLateAlarm && refusal.Contains("'etcdctl alarm disarm'", StringComparison.Ordinal), refusal);
+            Assert.True(model.HadLateAlarm && refusal.Contains("disarm --fence'", StringComparison.Ordinal), refusal);
             Disarm(model);
         }
 
