@@ -16,14 +16,20 @@ internal static class InterimUsers
 
     public static bool AreInForce(AuthState state) => state.FindRole(Mark) is not null;
 
+    /// <summary>Whether root is the one that <see cref="Of"/> has added, and still has no password.</summary>
+    public static bool LackRootPassword(AuthState state)
+        => state.IsEnabled && state.FindUser(AuthUser.Root) is { PasswordHash.IsEmpty: true } root
+            && root.Roles.Contains(Mark);
+
     /// <summary>
-    /// A missing root is added without a password, so that a certificate can still promote the standby.
+    /// A missing root is added with no hash, which no password matches. A certificate can still promote the standby,
+    /// and an auth file can set the password of a recovered cluster's root, unlike after <c>--no-password</c>.
     /// </summary>
     public static AuthState Of(AuthState copied)
     {
         var root = copied.FindUser(AuthUser.Root) is { } known && known.Roles.Contains(AuthUser.Root)
             ? known
-            : new AuthUser(AuthUser.Root, Bytes.Empty, HasNoPassword: true, [AuthUser.Root, Mark]);
+            : new AuthUser(AuthUser.Root, Bytes.Empty, HasNoPassword: false, [AuthUser.Root, Mark]);
         return AuthState.Of(
             isEnabled: true,
             copied.Revision,

@@ -1,4 +1,5 @@
 using ActorEtcd.Apply;
+using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Host.Member.Standby.Promotion;
 using ActorEtcd.Host.Tools.Output;
 using ActorEtcd.Host.Tools.Recovery.Planning;
@@ -126,6 +127,12 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
                 : "a snapshot has no v2 keys";
         }
 
+        if (InterimUsers.LackRootPassword(state.Auth))
+        {
+            yield return "the source enabled auth, but the standby never got root's password, so none logs in. Use "
+                + "a certificate of root, or start the members with an ETCD_AUTH_FILE that gives root a password";
+        }
+
         // A snapshot does not mark the placeholders, which the replay of a standby's other sources reports.
         if (Plan.Chosen is { Kind: SourceKind.Snapshot, IsStandby: true }
             && state.Leases.Records.Any(static lease => lease.TtlSeconds == StandbyLeases.PlaceholderTtlSeconds))
@@ -138,7 +145,7 @@ internal sealed record RecoveryReport(SourceFacts[] Sources, RecoveryPlan Plan, 
         {
             yield return state.Alarms.Any(Fence.IsFence)
                 ? "a standby had fenced this cluster, which therefore rejects writes. A promoted standby has newer "
-                    + "data: run 'etcdctl alarm disarm' only if none is promoted or promoting"
+                    + "data: run 'etcdctl alarm disarm --fence' only if none is promoted or promoting"
                 : "an alarm was active, so the cluster can reject writes until you run 'etcdctl alarm disarm'";
         }
     }

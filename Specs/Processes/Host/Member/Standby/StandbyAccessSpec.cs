@@ -2,6 +2,7 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.Standby;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Support;
+using ActorEtcd.Specs.Host.Tools.Recovery;
 using ActorEtcd.Specs.Processes.Host.Cluster.Abuse;
 using ActorEtcd.Specs.Processes.Host.Tools.Ctl;
 using ActorEtcd.Specs.Processes.Support;
@@ -58,6 +59,43 @@ public sealed class StandbyAccessSpec
                 [$"--endpoints={entitled.Endpoint}", "--user=root:root", "role", "list"]);
             return !roles.Succeeded().Contains(InterimUsers.Mark, StringComparison.Ordinal);
         });
+    }
+
+    [Fact]
+    public async Task Standby_that_never_got_the_password_of_root_is_recovered_with_an_auth_file()
+    {
+        using var dir = new TempDir();
+        await using var source = new ActorEtcdProcess(
+            MemberSettings.Alone(dir.Path, "source") with { ExtraArguments = [GuardedServer.CheapHashes] });
+        await source.StartAndWaitAsync();
+        await source.PutAsync("secret", "v");
+        await using var standby = StandbyOf(dir, source.Endpoint);
+        await standby.StartAndWaitAsync();
+        await standby.AssertFollowsAsync(source);
+        await standby.TerminateAsync();
+        await using (var atSource = await source.ConnectAsync())
+        {
+            await GuardedServer.EnableAsync(atSource);
+        }
+
+        standby.Start();
+        await standby.UntilLoggedAsync("clients must log in here too");
+        await Task.WhenAll(source.KillAsync(), standby.TerminateAsync());
+        var settings = MemberSettings.Alone(dir.Path, "recovered");
+        var report = await RecoverTool.RunAsync(
+            "--from", standby.Settings.DataDir, "--yes", "--replacement", "--data-dir", settings.DataDir,
+            "--name", settings.Name, "--initial-cluster", settings.InitialCluster,
+            "--initial-advertise-peer-urls", settings.PeerUrl);
+
+        Assert.Contains("ETCD_AUTH_FILE", report.Succeeded(), StringComparison.Ordinal);
+        string file = Path.Combine(dir.Path, "auth.json");
+        await File.WriteAllTextAsync(file, """{"users": {"root": {"passwordFile": "root.txt"}}}""");
+        await File.WriteAllTextAsync(Path.Combine(dir.Path, "root.txt"), "chosen");
+        await using var recovered = new ActorEtcdProcess(
+            settings with { ExtraArguments = [GuardedServer.CheapHashes, $"--auth-file={file}"] });
+        await recovered.StartAndWaitAsync();
+        string[] read = [$"--endpoints={recovered.Endpoint}", "--user=root:chosen", "get", "secret"];
+        await recovered.UntilAsync("a login", async () => (await CtlRun.RunAsync(read)).Output == "secret\nv\n");
     }
 
     [Theory]
