@@ -129,6 +129,7 @@ internal sealed class ClientSurface : IClientSurface
     public async Task ListenAsync(EtcdNode node, ClusterSurvey survey)
     {
         _node = node;
+        (_options.AuthTokens as JwtTokens)?.ClusterId = () => node.ReportedClusterId;
         var bcrypt = new Bcrypt(_options.BcryptCost);
         _audit = await AuditTrail.OpenAsync(_options.Audit, _log, _registry, TimeProvider.System);
         var loggers = new HostLoggerFactory(_log) { OnRejected = RecordSymptoms(node).Increment };

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using ActorEtcd.Auth;
@@ -16,10 +17,17 @@ internal sealed class JwtTokens(JwtKeyFiles keys, TimeSpan ttl, TimeProvider clo
     private const int KnownMax = 10_000;
 
     private const int TokenLengthMax = 16 * 1024;
+    private const string ClusterClaim = "etcd_cluster_id";
 
     private readonly ConcurrentDictionary<string, Claims> _known = new(StringComparer.Ordinal);
 
     public JwtKeyFiles Keys => keys;
+
+    /// <summary>
+    /// The cluster id that clients see; null before the member listens. A restored or detached cluster has the users
+    /// and perhaps the key of another, whose tokens must not outlast a revocation here.
+    /// </summary>
+    public Func<ulong>? ClusterId { get; set; }
 
     public string NewPrefix() => string.Empty;
 
@@ -38,6 +46,11 @@ internal sealed class JwtTokens(JwtKeyFiles keys, TimeSpan ttl, TimeProvider clo
         });
         var claims = Write(writer =>
         {
+            if (ClusterId?.Invoke() is { } cluster)
+            {
+                writer.WriteString(ClusterClaim, cluster.ToString("x", CultureInfo.InvariantCulture));
+            }
+
             writer.WriteNumber("exp", clock.GetUtcNow().Add(ttl).ToUnixTimeSeconds());
             writer.WriteNumber("revision", authRevision);
             writer.WriteString("username", user);
@@ -66,7 +79,10 @@ internal sealed class JwtTokens(JwtKeyFiles keys, TimeSpan ttl, TimeProvider clo
         }
 
         var now = clock.GetUtcNow().ToUnixTimeSeconds();
-        return now < claims.ExpiresAt && now >= claims.NotBefore ? claims.Info : null;
+
+        // The tokens of etcd and of other issuers name no cluster.
+        var isForeign = claims.ClusterId is { } named && named != ClusterId?.Invoke();
+        return now < claims.ExpiresAt && now >= claims.NotBefore && !isForeign ? claims.Info : null;
     }
 
     public long IndexOf(string token) => 0;
@@ -137,11 +153,14 @@ internal sealed class JwtTokens(JwtKeyFiles keys, TimeSpan ttl, TimeProvider clo
             key,
             new AuthInfo(name, checked((ulong)revision.GetDouble())),
             TimeOf(root, "exp") ?? double.PositiveInfinity,
-            TimeOf(root, "nbf") ?? double.NegativeInfinity);
+            TimeOf(root, "nbf") ?? double.NegativeInfinity,
+            root.TryGetProperty(ClusterClaim, out var cluster)
+                ? ulong.Parse(cluster.ToString(), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)
+                : null);
     }
 
     private static double? TimeOf(JsonElement root, string name)
         => root.TryGetProperty(name, out var time) ? time.GetDouble() : null;
 
-    private sealed record Claims(JwtKey Key, AuthInfo Info, double ExpiresAt, double NotBefore);
+    private sealed record Claims(JwtKey Key, AuthInfo Info, double ExpiresAt, double NotBefore, ulong? ClusterId);
 }

@@ -199,6 +199,21 @@ public sealed class JwtTokensSpec : IDisposable
     }
 
     [Fact]
+    public void Token_that_names_another_cluster_is_refused_despite_the_same_key()
+    {
+        var tokens = (JwtTokens)Tokens($"jwt,sign-method=HS256,priv-key={KeysOf("HS256").Private}");
+        var unnamed = tokens.Sign("u", 1);
+        tokens.ClusterId = static () => ulong.MaxValue;
+        var named = tokens.Sign("u", 1);
+        Assert.NotNull(tokens.Find(named, 1));
+
+        tokens.ClusterId = static () => 2;
+
+        Assert.Null(tokens.Find(named, 1));
+        Assert.NotNull(tokens.Find(unnamed, 1));
+    }
+
+    [Fact]
     public void Public_key_in_place_of_the_private_one_is_refused()
         => Assert.Throws<ConfigException>(() => Tokens($"jwt,sign-method=ES256,priv-key={KeysOf("ES256").Public}"));
 
