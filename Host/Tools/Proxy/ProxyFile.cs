@@ -15,6 +15,26 @@ internal sealed class ProxyFile(string dataDirectory)
 
     public bool Exists => File.Exists(FilePath);
 
+    /// <summary>The mode of the last start with <c>--proxy</c>, which a start without the flag keeps.</summary>
+    public bool IsReadOnly
+    {
+        get => File.Exists(ReadOnlyPath);
+        set
+        {
+            if (value)
+            {
+                CreateDirectory();
+                DurableFiles.Replace(ReadOnlyPath, []);
+            }
+            else if (IsReadOnly)
+            {
+                File.Delete(ReadOnlyPath);
+            }
+        }
+    }
+
+    private string ReadOnlyPath => Path.Combine(_directory, "readonly");
+
     private string FilePath => Path.Combine(_directory, "cluster");
 
     /// <exception cref="ConfigException">The file is not valid JSON of that form.</exception>
@@ -33,9 +53,14 @@ internal sealed class ProxyFile(string dataDirectory)
 
     public void Write(IEnumerable<string> peerUrls, IEnumerable<string> clientUrls)
     {
+        CreateDirectory();
+        DurableFiles.Replace(FilePath, JsonSerializer.SerializeToUtf8Bytes(new Content([.. peerUrls], [.. clientUrls]), ProxyFileJson.Default.Content));
+    }
+
+    private void CreateDirectory()
+    {
         DurableFiles.CreateDirectory(dataDirectory);
         DurableFiles.CreateDirectory(_directory);
-        DurableFiles.Replace(FilePath, JsonSerializer.SerializeToUtf8Bytes(new Content([.. peerUrls], [.. clientUrls]), ProxyFileJson.Default.Content));
     }
 
     internal sealed record Content(string[] PeerURLs, string[] ClientURLs);

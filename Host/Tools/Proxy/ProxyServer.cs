@@ -111,6 +111,11 @@ internal sealed class ProxyServer : IAsyncDisposable
     private async Task StartAsync(IReadOnlyList<InitialMember>? members, CancellationToken cancellation)
     {
         var loggers = new HostLoggerFactory(_log);
+        if (_proxy.IsOn)
+        {
+            _file.IsReadOnly = _proxy.IsReadOnly;
+        }
+
         if (!_file.Exists)
         {
             members ??= await InitialMembers.GetClusterAsync(_options, _log, cancellation);
@@ -121,7 +126,8 @@ internal sealed class ProxyServer : IAsyncDisposable
         _log.Write(LogSeverity.Info, Caller, "proxy using peer URLS", ("peer-urls", peerUrls));
         var registry = new MetricRegistry();
         ProcessMetrics.Register(registry);
-        _handler = new HttpProxy(_proxy, _endpoints, NewHandler(), () => _tls?.Certificate, _log);
+        var mode = _proxy with { IsReadOnly = _file.IsReadOnly };
+        _handler = new HttpProxy(mode, _endpoints, NewHandler(), () => _tls?.Certificate, _log);
         _listener = await ClientListener.StartAsync(
             new ClientListenerOptions
             {

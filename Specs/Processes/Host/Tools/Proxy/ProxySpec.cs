@@ -62,7 +62,13 @@ public sealed class ProxySpec
         await cluster.GuardAsync(async () =>
         {
             await Etcdctl2Async(cluster.Members[0], "set", "key", "value");
-            await using var proxy = new ActorEtcdProcess(SettingsOf(cluster, dir.Path, "readonly"));
+            await using var first = new ActorEtcdProcess(SettingsOf(cluster, dir.Path, "readonly"));
+            first.Start();
+            await ServesAsync(first, endpoints: 3);
+            await first.TerminateAsync();
+
+            // The mode outlasts a start without the flag.
+            await using var proxy = new ActorEtcdProcess(first.Settings with { ExtraArguments = [] });
             proxy.Start();
             await ServesAsync(proxy, endpoints: 3);
             Assert.Equal("value", await Etcdctl2Async(proxy, "--no-sync", "get", "key"));
