@@ -64,6 +64,7 @@ public static class FlagParser
         if (!string.IsNullOrEmpty(file))
         {
             var fromFile = ConfigFile.Read(file, definitions, warn);
+            var isEmpty = fromFile.Count == 0;
             var lacksDataDirectory = LacksDataDirectory(fromFile);
             Settle(definitions, fromFile, warn);
             DefaultToVolume(fromFile, environment.GetValueOrDefault(VolumeVariable));
@@ -87,6 +88,7 @@ public static class FlagParser
             return new FlagValues(definitions, fromFile)
             {
                 File = file,
+                HasEmptyFile = isEmpty,
                 HasDefaultDataDirectory = lacksDataDirectory,
                 DiscardedDataDirectory = given.GetValueOrDefault("data-dir")
                     ?? environment.GetValueOrDefault("ETCD_DATA_DIR"),

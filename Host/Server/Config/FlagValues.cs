@@ -27,6 +27,9 @@ public sealed class FlagValues
     /// <summary>That of the command line or the environment, if <see cref="File"/> has replaced those.</summary>
     internal string? DiscardedDataDirectory { get; init; }
 
+    /// <summary>Whether <see cref="File"/> has no setting that counts.</summary>
+    internal bool HasEmptyFile { get; init; }
+
     /// <summary>Whether command line, environment or file gave a value.</summary>
     public bool IsGiven(string name) => _given.ContainsKey(name);
 

@@ -28,7 +28,7 @@ internal static class ServerStartup
         MatchAllMembers = true,
         ForceNewCluster = options.ForceNewCluster,
         Version = options.CompatVersion,
-        CheckInitialCluster = () => _ = options.IsJoining ? ServerOptionsReader.CheckJoin(options) : ServerOptionsReader.CheckBootstrap(options),
+        CheckInitialCluster = () => CheckFirstStart(options),
     };
 
     /// <summary>The members of a new cluster, and which of them has the name.</summary>
@@ -38,6 +38,19 @@ internal static class ServerStartup
     {
         ServerOptionsReader.CheckBootstrap(cluster, name, advertisePeerUrls);
         return InitialCluster.MembersOf(UrlsByName(cluster), name, token);
+    }
+
+    private static void CheckFirstStart(ServerOptions options)
+    {
+        // A failed template or a full disk leaves such a file, and the data is then in the directory that it named.
+        if (options.Flags is { HasEmptyFile: true, File: var file })
+        {
+            throw new ConfigException(
+                $"{file} has no settings, so this member would begin an empty store without auth in "
+                + $"{options.DataDirectory}; restore the file, or set data-dir in it");
+        }
+
+        _ = options.IsJoining ? ServerOptionsReader.CheckJoin(options) : ServerOptionsReader.CheckBootstrap(options);
     }
 
     private static Dictionary<string, ImmutableArray<string>> UrlsByName(ImmutableArray<InitialMember> cluster) =>
