@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
+using Google.Protobuf;
 
 namespace ActorEtcd.Host.Client.EtcdClient;
 
@@ -28,7 +29,7 @@ internal sealed partial class ClusterClient
         }
     }
 
-    // Logs in only where the server demands it. The client's token would not do, because it may have expired.
+    // Sends no password or token, because the server may be a stranger's.
     private async Task<ResponseHeader?> HeaderAsync(GrpcChannel channel, CancellationToken cancellationToken)
     {
         KeyValuePair<string, string>[] metadata = [CallOutcomes.FailsOver, CallOutcomes.Probe];
@@ -41,9 +42,12 @@ internal sealed partial class ClusterClient
         catch (GrpcCallException refusal)
             when (_options.User != null && refusal.Code is StatusCode.InvalidArgument or StatusCode.PermissionDenied)
         {
-            return (await channel
-                .UnaryAsync(AdminMethods.Authenticate, LoginRequest(), LoginTimeout, cancellationToken, metadata)
-                .ConfigureAwait(false)).Header;
+            // Anybody may open a watch stream, and the refusal of its watch has a header too.
+            var watch = channel.Duplex(EtcdMethods.Watch, DialTimeout, cancellationToken, metadata);
+            await using var closing = watch.ConfigureAwait(false);
+            var create = new WatchCreateRequest { Key = ByteString.CopyFromUtf8("health") };
+            await watch.WriteAsync(new WatchRequest { CreateRequest = create }).ConfigureAwait(false);
+            return (await watch.ReadAsync(cancellationToken).ConfigureAwait(false)).Header;
         }
     }
 }

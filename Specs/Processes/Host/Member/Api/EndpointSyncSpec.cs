@@ -4,6 +4,7 @@ using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Hosting;
 using ActorEtcd.Specs.Host.Support;
+using ActorEtcd.Specs.Processes.Host.Tools.GrpcProxy;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -29,14 +30,16 @@ public sealed class EndpointSyncSpec
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Client_whose_configured_endpoint_is_gone_uses_an_advertised_one_only_in_its_cluster(bool hasAuth)
+    [InlineData(ServerKind.ActorEtcd, false)]
+    [InlineData(ServerKind.ActorEtcd, true)]
+    [InlineData(ServerKind.Etcd, true)]
+    public async Task Client_whose_configured_endpoint_is_gone_uses_an_advertised_one_only_in_its_cluster(
+        ServerKind kind, bool hasAuth)
     {
         using var proxy = new TcpProxy(target: 0);
         using var other = new TcpProxy(target: 0);
         await using var server = await SingleServer.StartAsync(
-            ServerKind.ActorEtcd, GuardedServer.CheapHashes, "--advertise-client-urls", $"{proxy.Url},{other.Url}");
+            kind, GuardedServer.CheapHashes, "--advertise-client-urls", $"{proxy.Url},{other.Url}");
         await using var foreign = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
         if (hasAuth)
         {
@@ -44,6 +47,7 @@ public sealed class EndpointSyncSpec
             await GuardedServer.EnableWithUserAsync(foreign.Channel);
         }
 
+        var logins = await LoginsAsync();
         proxy.SwitchTo(server.Process.Settings.ClientPort);
         other.SwitchTo(foreign.Process.Settings.ClientPort);
         await using var client = await Instance.StartAsync(etcd =>
@@ -61,5 +65,12 @@ public sealed class EndpointSyncSpec
         other.SwitchTo(server.Process.Settings.ClientPort);
 
         Assert.Equal("1", await read);
+        Assert.Equal(logins, await LoginsAsync());
+
+        async Task<string[]> LoginsAsync() =>
+        [
+            .. (await ProxyProcess.GetAsync($"127.0.0.1:{foreign.Process.Settings.ClientPort}", "/metrics"))
+                .Split('\n').Where(static line => line.Contains("\"Authenticate\"", StringComparison.Ordinal)),
+        ];
     }
 }
