@@ -28,7 +28,6 @@ public static class EtcdDistributedLockExtensions
         return services.AddSingleton<IDistributedLockProvider>(root =>
         {
             var options = optionsOf(root);
-            TimeToLiveOption.WarnOfDays(root, options.Prefix, options.TimeToLive);
             return new Provider(root.GetRequiredService<IEtcd>(), options, root.GetRequiredService<HostContext>().Time);
         });
     }

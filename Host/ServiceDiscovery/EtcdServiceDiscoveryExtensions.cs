@@ -34,7 +34,6 @@ public static class EtcdServiceDiscoveryExtensions
             {
                 var options = optionsOf(provider);
                 var target = KeyNames.Folder(options.Prefix) + name;
-                TimeToLiveOption.WarnOfDays(provider, target, options.TimeToLive);
                 return new Registration(provider, provider.GetRequiredService<IEtcd>(), target, options);
             });
     }

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Hosting.Workers;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Nodes;
 using Akka.Actor.Setup;
@@ -58,6 +59,12 @@ public sealed class EtcdLeaseOptions : LeaseOptionBase
             akka.cluster.singleton.lease-retry-interval = {{Duration(RetryInterval, nameof(RetryInterval))}}
             akka.cluster.sharding.lease-retry-interval = {{Duration(RetryInterval, nameof(RetryInterval))}}
             """;
+        if (!TimeToLiveOption.IsValid(HeartbeatTimeout))
+        {
+            throw new ConfigurationException(
+                $"{nameof(EtcdLeaseOptions)}.{nameof(HeartbeatTimeout)} {TimeToLiveOption.Range}");
+        }
+
         if (interval >= HeartbeatTimeout / 2)
         {
             throw new ConfigurationException($"{nameof(EtcdLeaseOptions)}.{nameof(HeartbeatInterval)} must be less than half of {nameof(HeartbeatTimeout)}");

@@ -52,7 +52,8 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
                 .AddTo(health, HealthCheckName, static root => root.GetRequiredService<ConfigurationMonitor>()));
     }
 
-    public void NoteEarlyReads() => Providers.ToList().ForEach(static provider => provider.NoteEarlyReads());
+    public void NoteEarlyReads()
+        => Providers.ToList().ForEach(provider => provider.NoteEarlyReads(services.GetService<IConfiguration>()!));
 
     public Task ValidateAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
 
@@ -134,7 +135,9 @@ internal sealed class ConfigurationMonitor(IServiceProvider services)
         unloaded.ForEach(static provider => provider.DeferReloads());
         Task.WhenAll(Providers.Select(provider => provider.AttachAsync(Store, loggers)))
             .Observed().WaitAsync(aborted.Token).GetAwaiter().GetResult();
+        unloaded.ForEach(static provider => provider.NoteRepeatedReads());
         unloaded.ForEach(static provider => provider.ResumeReloads());
+        unloaded.ForEach(static provider => provider.RefuseMissedSinceBuild());
         Providers.ToList().ForEach(provider => provider.WarnOfIgnoredOptions(services));
         _isLoaded = true;
         return this;

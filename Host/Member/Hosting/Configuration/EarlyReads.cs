@@ -3,7 +3,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace ActorEtcd.Host.Member.Hosting.Configuration;
 
-/// <summary>The settings and sections that an application has asked for before their source had loaded.</summary>
+/// <summary>The settings and sections that options have asked for before their source had loaded.</summary>
 internal sealed class EarlyReads
 {
     private readonly ConcurrentDictionary<(string Path, bool IsSection, Action? Renew), bool> _reads = [];

@@ -46,6 +46,13 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     private volatile string? _failure = "it could not be loaded yet";
     private volatile string? _outage;
     private volatile EarlyReads? _earlyReads;
+
+    /// <summary>Notes what is read outside of options between Build and the load, and then during its reload.</summary>
+    private volatile DirectReads? _directReads;
+
+    /// <summary>Set from the load until <see cref="RefuseMissedSinceBuild"/>.</summary>
+    private DirectReads? _readsSinceBuild;
+    private IConfiguration? _configuration;
     private List<(Bytes Key, string Reason)> _ignored = [];
     private ActorSystem? _system;
     private IConfigurationContent _content = ContentOf(source);
@@ -56,7 +63,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     public bool IsStarted { get; private set; }
 
     /// <summary>Null once the source has begun to load.</summary>
-    public BuilderReads? BuilderReads => IsStarted ? null : source.BuilderReads;
+    public DirectReads? BuilderReads => IsStarted ? null : source.BuilderReads;
 
     /// <summary>The name of the source's options: its prefix, as it was given.</summary>
     public string Name => source.DocumentKey;
@@ -93,19 +100,38 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     public override bool TryGet(string key, out string? value)
     {
         BuilderReads?.AddKey(key);
-        _earlyReads?.AddKey(key);
+        (EarlyReads.Reader is null ? _directReads : null)?.AddKey(key);
+        (EarlyReads.Reader is null ? null : _earlyReads)?.AddKey(key);
         return base.TryGet(key, out value);
     }
 
     public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
     {
         BuilderReads?.AddSection(parentPath);
-        _earlyReads?.AddSection(parentPath);
+        (EarlyReads.Reader is null ? _directReads : null)?.AddSection(parentPath);
+        (EarlyReads.Reader is null ? null : _earlyReads)?.AddSection(parentPath);
         return base.GetChildKeys(earlierKeys, parentPath);
     }
 
     /// <summary>Notes what the application reads from now on, unless the source has loaded.</summary>
-    public void NoteEarlyReads() => _earlyReads = IsStarted ? null : new EarlyReads();
+    public void NoteEarlyReads(IConfiguration configuration)
+    {
+        if (!IsStarted)
+        {
+            (_earlyReads, _directReads, _configuration) = (new(), new(), configuration);
+        }
+    }
+
+    /// <summary>Call it just before the reloads resume, which shows the readers that follow them.</summary>
+    public void NoteRepeatedReads() => _directReads = new();
+
+    /// <exception cref="ConfigurationException">Code has missed a setting, and did not read it again.</exception>
+    public void RefuseMissedSinceBuild()
+    {
+        (var reads, var repeated, _readsSinceBuild, _directReads) = (_readsSinceBuild, _directReads!, null, null);
+        reads?.Forget(repeated);
+        RefuseMissed(reads?.MissedOf(Data.Keys) ?? [], "before the start");
+    }
 
     /// <summary>Applies the application's options, unless the source has loaded before there were any.</summary>
     public EtcdConfigurationSource Configure(IServiceProvider services)
@@ -208,6 +234,8 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
     {
         IsStarted = true;
         (var earlyReads, _earlyReads) = (_earlyReads, null);
+        (_readsSinceBuild, _directReads) = (_directReads, null);
+        _readsSinceBuild?.End(_configuration!);
         _ = Task.Run(() => FollowAsync(etcd, _stop.Token));
         _ = Task.Run(() => ReloadAsync(_stop.Token));
         await ((Task)_loaded.Task).WaitAsync(source.LoadTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -216,7 +244,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
             : $"no response within {nameof(source.LoadTimeout)}, {source.LoadTimeout}{(etcd.Health is { IsHealthy: false } health ? $" ({health.Reason})" : null)}";
         if (failure is null)
         {
-            RefuseMissed(source.BuilderReads.MissedOf(Data.Keys));
+            RefuseMissed(source.BuilderReads.MissedOf(Data.Keys), "before Build");
             WarnOfMissed(earlyReads?.Settle(Data.Keys) ?? []);
             return;
         }
@@ -232,7 +260,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
         _log.LogWarning("starting without some settings, because {Reason}", message);
     }
 
-    private void RefuseMissed(string[] keys)
+    private void RefuseMissed(string[] keys, string when)
     {
         if (keys.Length > 0)
         {
@@ -240,7 +268,7 @@ internal sealed class EtcdConfigurationProvider(EtcdConfigurationSource source, 
             var names = string.Join(", ", keys.Take(5).Select(static key => $"\"{JsonEncodedText.Encode(key)}\""));
             throw new ConfigurationException(
                 $"{Subject} loads when the host starts, but the application has read {keys.Length} of its settings "
-                + $"before Build and did not get the store's values: {names}. Read them after the start, or set "
+                + $"{when} and did not get the store's values: {names}. Read them after the start, or set "
                 + $"{nameof(source.Endpoints)} in the source's callback, which loads them at once");
         }
     }

@@ -53,7 +53,7 @@ public sealed class EtcdConfigurationSource(string prefix) : IConfigurationSourc
     internal EtcdOptions Connection { get; } = new();
 
     /// <summary>Not in the provider, which the configuration replaces at some changes of its sources.</summary>
-    internal BuilderReads BuilderReads { get; } = new();
+    internal DirectReads BuilderReads { get; } = new();
 
     /// <summary>Creates the provider. Called by the configuration builder.</summary>
     /// <exception cref="ConfigurationException">An option is invalid; the message names it.</exception>

@@ -44,7 +44,7 @@ internal sealed class RenewableOptions<
             var outer = EarlyReads.Reader;
 
             // The store has been opened with its options, and its own settings must not point others elsewhere.
-            EarlyReads.Reader = typeof(T) == typeof(EtcdOptions) ? null : Renew;
+            EarlyReads.Reader = typeof(T) == typeof(EtcdOptions) ? static () => { } : Renew;
             try
             {
                 return _value ??= factory.Create(Options.DefaultName);

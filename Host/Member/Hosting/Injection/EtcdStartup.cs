@@ -3,6 +3,7 @@ using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Hosting.Configuration;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Embedding;
+using ActorEtcd.Persistence.Files;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
@@ -73,6 +74,13 @@ internal static class EtcdStartup
         {
             // Akka creates an extension once, and throws the same exception again if that failed.
             EmbeddedMember.Get(system);
+        }
+        catch (DirectoryLockedException locked)
+        {
+            throw new ConfigurationException(
+                $"another instance is using {locked.Directory}; stop it, or give this one its own "
+                + "akka.etcd.data-directory",
+                locked);
         }
         catch (Exception failure) when (failure is not ConfigurationException)
         {

@@ -30,7 +30,6 @@ public static class EtcdLeaderExtensions
         {
             var options = optionsOf(provider);
             var election = KeyNames.Queue(options.Prefix, name);
-            TimeToLiveOption.WarnOfDays(provider, election, options.TimeToLive);
             return provider.GetRequiredService<HostContext>().Elections.Add(election)
                 ? new LeaderService(provider, provider.GetRequiredService<IEtcd>(), workerKey, election, options)
                 : throw new InvalidOperationException($"'{name}' already has a worker; give each worker its own name");

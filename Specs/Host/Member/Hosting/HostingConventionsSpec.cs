@@ -423,7 +423,8 @@ public sealed class HostingConventionsSpec : IDisposable
         Set($"Etcd:Endpoints={_down}");
         var builder = _builder;
 
-        builder.Services.Configure<EtcdOptions>(builder.Configuration.GetSection("Etcd"));
+        builder.Services.Configure<EtcdOptions>(
+            builder.Configuration.GetSection("Etcd"), binder => binder.ErrorOnUnknownConfiguration = true);
         builder.Services.AddAkka("shop", (akka, services) =>
             akka.WithEtcd(services.GetRequiredService<IOptions<EtcdOptions>>().Value));
 
@@ -431,21 +432,37 @@ public sealed class HostingConventionsSpec : IDisposable
         return _builder.RunAsync(static async services => Assert.Equal("etcd Unhealthy", await HealthAsync(services)));
     }
 
-    [Fact]
-    public void Time_to_live_of_days_is_accepted_with_a_warning()
+    [Theory]
+    [InlineData("registration")]
+    [InlineData("election")]
+    [InlineData("lock")]
+    public async Task Time_to_live_that_is_read_as_days_fails_the_start(string kind)
     {
-        using var log = new RecordedLog();
-        var days = TimeSpan.FromDays(10);
-        _builder.Services.AddSingleton<IEtcd>(new Fake()).AddSingleton<ILoggerFactory>(log)
-            .AddEtcdServiceRegistration("cart", cart => cart.TimeToLive = days)
-            .AddEtcdLeaderService<Job>("job", job => job.TimeToLive = days)
-            .AddEtcdDistributedLocks(locks => locks.TimeToLive = days);
-        using var host = _builder.Build();
+        Set("Timing:TimeToLive=10");
+        var (services, timing) = (_builder.Services, _builder.Configuration.GetSection("Timing"));
+        services.AddSingleton<IEtcd>(new Fake());
+        _ = kind switch
+        {
+            "registration" => services.AddEtcdServiceRegistration("cart", timing.Bind),
+            "election" => services.AddEtcdLeaderService<Job>("job", timing.Bind),
+            _ => services.AddEtcdDistributedLocks(timing.Bind),
+        };
 
-        _ = host.Services.GetServices<IHostedService>();
-        _ = host.Services.GetRequiredService<IDistributedLockProvider>();
+        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => _builder.RunAsync());
 
-        Assert.Equal(3, log.Lines.Count(static line => line.Text.Contains("is 10 days", StringComparison.Ordinal)));
+        Assert.Contains("00:00:10", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Second_instance_on_one_directory_fails_the_start()
+    {
+        await using var first = Application.Start(_data);
+        await first.Etcd.PutAsync("a", "1");
+        _builder.Services.AddEtcd(etcd => etcd.DataDirectory = Path.Combine(_data.Path, "etcd"));
+
+        var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => _builder.RunAsync());
+
+        Assert.Contains("another instance is using", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

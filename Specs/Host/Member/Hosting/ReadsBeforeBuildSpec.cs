@@ -6,6 +6,7 @@ using Akka.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Hosting;
@@ -65,6 +66,35 @@ public sealed class ReadsBeforeBuildSpec(ReadsBeforeBuildSpec.Store store) : ICl
         Assert.Contains($"values: \"{named}\". ", message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("a changed key", "ConnectionStrings:orders")]
+    [InlineData("a snapshot of options", "Shop:Tax")]
+    [InlineData("monitored options", null)]
+    [InlineData("options", null)]
+    [InlineData("a key that the store lacks", null)]
+    public async Task Start_fails_if_a_reader_after_build_misses_a_setting_and_its_reload(string read, string? named)
+    {
+        var builder = WebHosts.NewBuilder();
+        builder.AddEtcdConfiguration("config/").Services.AddSingleton<IEtcd>(store.Etcd);
+        builder.Services.Configure<Shop>(builder.Configuration.GetSection("Shop"));
+        await using var app = builder.Build();
+        using var scope = app.Services.CreateScope();
+        _ = read switch
+        {
+            "a changed key" => (object?)app.Configuration.GetConnectionString("orders"),
+            "a snapshot of options" => scope.ServiceProvider.GetRequiredService<IOptionsSnapshot<Shop>>().Value,
+            "monitored options" => app.Services.GetRequiredService<IOptionsMonitor<Shop>>().CurrentValue,
+            "options" => app.Services.GetRequiredService<IOptions<Shop>>().Value,
+            _ => app.Configuration["Shop:Name"],
+        };
+
+        var failure = await Record.ExceptionAsync(() => app.StartAsync());
+
+        Assert.Equal(named is null, failure is null);
+        Assert.Contains(named ?? "", failure?.Message ?? "", StringComparison.Ordinal);
+        await app.StopAsync();
+    }
+
     [Fact]
     public async Task Source_that_was_added_to_the_configuration_alone_fails_the_start_too()
     {
@@ -77,6 +107,11 @@ public sealed class ReadsBeforeBuildSpec(ReadsBeforeBuildSpec.Store store) : ICl
         var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync());
 
         Assert.Contains("\"Shop:Tax\"", refusal.Message, StringComparison.Ordinal);
+    }
+
+    public sealed class Shop
+    {
+        public int Tax { get; set; }
     }
 
     public sealed class Store : IAsyncLifetime, IDisposable

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Configuration;
 namespace ActorEtcd.Host.Member.Hosting.Configuration;
 
 /// <summary>
-/// What an application has read before it built its host, and so before a source could load. Unlike options, the code
-/// that read it cannot run again. The notes are thread-safe.
+/// What an application has read before a source could load. Unlike options, the code that read it cannot be run again.
+/// The notes are thread-safe.
 /// </summary>
-internal sealed class BuilderReads
+internal sealed class DirectReads
 {
     private static readonly StringComparer Names = StringComparer.OrdinalIgnoreCase;
 
@@ -19,7 +19,7 @@ internal sealed class BuilderReads
     private readonly Dictionary<string, string?> _values = new(Names);
     private readonly Dictionary<string, HashSet<string>> _children = new(Names);
 
-    /// <summary>Null while the application still builds its host.</summary>
+    /// <summary>Null while notes are taken.</summary>
     private volatile IConfiguration? _built;
 
     public void AddKey(string key) => Add(_keys, key);
@@ -47,6 +47,13 @@ internal sealed class BuilderReads
                 _children[prefix] = children;
             }
         }
+    }
+
+    /// <summary>Forgets the reads that were repeated during a reload, because their readers follow changes.</summary>
+    public void Forget(DirectReads repeated)
+    {
+        repeated._keys.Keys.ToList().ForEach(key => _values.Remove(key));
+        repeated._sections.Keys.ToList().ForEach(prefix => _children.Remove(prefix));
     }
 
     /// <summary>Those of a source's settings that would have changed the result of a read.</summary>
