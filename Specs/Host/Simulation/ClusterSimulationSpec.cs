@@ -152,6 +152,12 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
         Assert.Empty(RunSeeds(
             SeedsOf(SpecEnvironment.Length(24, 720)), SimOverloadPlan.Settings, [SimFault.WriteThrottled]));
 
+    /// <summary>Replay a seed with <c>--copies</c>.</summary>
+    [Fact]
+    [Trait("Category", "Extended")]
+    public void Quorum_on_older_copies_waits_for_its_newer_directories() => Assert.Empty(
+        RunSeeds(SeedsOf(SpecEnvironment.Length(4, 200)), SimFormerQuorum.Settings, [SimFault.RolledBack]));
+
     /// <summary>Replay a seed with <c>--rolling</c>.</summary>
     [Fact]
     [Trait("Category", "Extended")]

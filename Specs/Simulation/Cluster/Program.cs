@@ -18,6 +18,7 @@ internal static class Program
         --catch-up with --seed or --seeds                            the runs in which a member catches up under load
         --overload with --seed or --seeds                            the runs in which a stage cannot keep up
         --rolling with --seed or --seeds                             the rolling restarts of a healthy cluster
+        --copies with --seed or --seeds                              a quorum that is put back to older copies
         """;
 
     public static int Main(string[] args)
@@ -42,6 +43,7 @@ internal static class Program
             : options.ContainsKey("--catch-up") ? SimCatchUpPlan.Settings
             : options.ContainsKey("--overload") ? SimOverloadPlan.Settings
             : options.ContainsKey("--rolling") ? SimRollingRestart.Settings
+            : options.ContainsKey("--copies") ? SimFormerQuorum.Settings
             : seed => SimSettings.ToFind(bug, seed);
         if (options.TryGetValue("--seeds", out string? range) && range.Split("..") is [var first, var last])
         {

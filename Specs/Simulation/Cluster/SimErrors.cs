@@ -12,7 +12,8 @@ internal sealed class SimErrors(SimMember member) : MinimalActorRef
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is Error error && member.IsUp && member != member.World.Operator.Victim && member.Original is null
+        if (message is Error error && member.IsUp && !member.World.Operator.HasAffected(member)
+            && member.Original is null
             && !member.Disk.IsRotten && !member.Disk.IsSuspect && !member.World.Force.IsLeftBehind(member))
         {
             member.World.Fail($"member {member.Number + 1} logs an error: {error.Message} {error.Cause}");

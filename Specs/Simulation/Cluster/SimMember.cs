@@ -153,7 +153,7 @@ internal sealed class SimMember
         && (World.Settings.Bug == SimBug.None ? node.IsServing : SimPlant.Serving(this, node.Serving.Facts).State == ServingState.Serving);
 
     /// <summary>It may lack data that it acknowledged.</summary>
-    public bool HasLostLog => _isRecovering || World.Operator.Victim == this;
+    public bool HasLostLog => _isRecovering || World.Operator.HasAffected(this);
 
     /// <summary>
     /// It runs alone although its cluster has grown, or a forced member has left it behind. No client uses it, and what it commits is no
@@ -476,7 +476,9 @@ internal sealed class SimMember
             return;
         }
 
-        World.Check(World.Operator.Victim == this && Raft?.Incarnations is { ConflictWith.IsNone: false }, $"member {Number + 1} stops: {reason}");
+        World.Check(
+            World.Operator.HasAffected(this) && Raft?.Incarnations is { ConflictWith.IsNone: false },
+            $"member {Number + 1} stops: {reason}");
         Exit();
         World.Operator.Refused(this);
     }

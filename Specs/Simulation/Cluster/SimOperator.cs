@@ -30,12 +30,17 @@ internal sealed class SimOperator(SimWorld world)
     /// <summary>The member that has not recovered from the last mistake yet.</summary>
     public SimMember? Victim { get; private set; }
 
+    /// <summary>The members that <see cref="SimFormerQuorum"/> has given other directories.</summary>
+    public HashSet<SimMember> PutBack { get; } = [];
+
     /// <summary>Other faults are suspended, because only reachable peers protect against a rollback within the member's last run.</summary>
     public bool NeedsAllPeers { get; private set; }
 
     private bool IsAlone => world.Members.Count == 1;
 
     private bool HasGrown => !IsAlone && world.Settings.Members == 1;
+
+    public bool HasAffected(SimMember member) => member == Victim || PutBack.Contains(member);
 
     /// <summary>Called before every fault.</summary>
     public void Observe()
