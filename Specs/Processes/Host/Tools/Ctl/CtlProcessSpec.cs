@@ -62,6 +62,38 @@ public sealed class CtlProcessSpec
         Assert.Equal((0, "SUCCESS"), (await txn.ExitCodeAsync(), txn.Output[^1]));
     }
 
+    [LinuxFact("a pseudo-terminal")]
+    public async Task Both_passwords_at_a_non_blocking_terminal_are_read_without_echo()
+    {
+        const string typist = """
+            import os, subprocess, sys, termios, time
+            keyboard, terminal = os.openpty()
+            os.set_blocking(terminal, False)
+            tool = subprocess.Popen(sys.argv[1:], stdin=terminal, stdout=terminal, stderr=terminal)
+            screen = b""
+            for prompt, password in (b"Password of u: ", b"first-secret"), (b"confirmation: ", b"second-secret"):
+                while prompt not in screen and b"Error" not in screen:
+                    screen += os.read(keyboard, 999)
+                end = time.time() + 30
+                while termios.tcgetattr(terminal)[3] & termios.ECHO and time.time() < end:
+                    time.sleep(0.01)
+                os.write(keyboard, password + b"\r")
+            tool.wait()
+            os.write(terminal, b"end of screen")
+            while b"end of screen" not in screen:
+                screen += os.read(keyboard, 999)
+            print(screen.decode())
+            """;
+        ProcessStartInfo program = ActorEtcdProcess.Executable();
+        await using var session = new ChildProcess(
+            new ProcessStartInfo("python3", ["-c", typist, program.FileName, .. program.ArgumentList]),
+            ["ctl", $"--endpoints=127.0.0.1:{FreePorts.Next()}", "user", "add", "u"]);
+
+        Assert.Equal(0, await session.ExitCodeAsync());
+        Assert.Contains("given passwords are different", session.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", session.Log, StringComparison.Ordinal);
+    }
+
     private static async Task<(int ExitCode, string Output, string Errors)> RunAsync(ProcessStartInfo start, string input, params string[] arguments)
     {
         foreach (string argument in arguments)
