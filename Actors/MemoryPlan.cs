@@ -50,6 +50,14 @@ internal static class MemoryPlan
         PartOf = Clients,
     };
 
+    /// <summary>They wait only while no stage is slow.</summary>
+    public static HeapShare Burst { get; } = new("Writes that wait to become pending, in three copies", 1, 12)
+    {
+        BytesMax = 256 * MiB,
+        PartOf = ClientBuffers,
+        Copies = 3,
+    };
+
     public static HeapShare ClientObjects { get; } = new("Connections, calls and watchers", 1, 4) { PartOf = Clients };
 
     public static HeapShare ClientConnections { get; } = new("Connections", 1, 16) { PartOf = ClientObjects };

@@ -10,7 +10,7 @@ internal sealed partial class RequestBatcherActor
     /// <summary>Pending commands that are not admitted yet; see <see cref="HistoryLimits.MustWait"/>.</summary>
     private readonly Dictionary<QuotaMeter, Queue<ulong>> _deferred = [];
 
-    private bool HasRoomFor(PendingCommand command)
+    private bool HasRoomFor(PendingCommand command, bool reportsRefusal)
     {
         var countMax = ReservedCapacity.Limit(_settings.PendingMax, command.IsReserved);
         var bytesMax = ReservedCapacity.Limit(_settings.PendingBytesMax, command.IsReserved);
@@ -26,6 +26,7 @@ internal sealed partial class RequestBatcherActor
 
         // The other half of the reserved capacity stays for the member's own commands.
         var (count, bytes) = _commands.Shares.HeldBy(user);
+        user = reportsRefusal ? user : user with { Report = null };
 
         // A deferred command counts for no user, so it must not take the other users' reserve.
         return tenant.AwaitedMeter() is null

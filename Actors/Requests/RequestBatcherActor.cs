@@ -11,7 +11,7 @@ namespace ActorEtcd.Requests;
 /// <summary>
 /// Batches concurrent requests into one proposal and one read round, and completes each request when its result is known.
 /// <code>
-/// Submit              joins the next proposal, or waits for its user's turn
+/// Submit              joins the next proposal, or waits for its user's turn or for earlier commands
 /// AwaitRead           joins the next read round; one round is in flight at a time
 /// Flush               sent to itself, so a batch holds everything that was in the mailbox
 /// BatchApplied        completes commands, and reads whose index is applied; proposes lost commands again
@@ -78,6 +78,11 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             waiting.Command.TryFail(EtcdError.Stopped);
         }
 
+        foreach (var (queued, _) in _burst)
+        {
+            queued.TryFail(EtcdError.Stopped);
+        }
+
         _awaitingRetry.ForEach(static waiting => waiting.Retry.Fail(EtcdError.Stopped));
         StopReads();
     }
@@ -104,6 +109,7 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
             default: Unhandled(message); break;
         }
 
+        AdvanceBurst();
         GiveTurns();
         _counters.HasReadBacklog = _waitingReads > _settings.PendingMax / 8;
     }
@@ -116,13 +122,30 @@ internal sealed partial class RequestBatcherActor : UntypedActor, IWithTimers
 
     private void Take(PendingCommand command)
     {
-        if (!HasRoomFor(command))
+        if (HasRoomFor(command, reportsRefusal: false))
         {
-            _counters.Failed++;
-            command.TryFail(EtcdError.TooManyRequests);
+            Admit(command);
+        }
+        else if (!TryQueue(command))
+        {
+            TakeOrRefuse(command);
+        }
+    }
+
+    private void TakeOrRefuse(PendingCommand command)
+    {
+        if (HasRoomFor(command, reportsRefusal: true))
+        {
+            Admit(command);
             return;
         }
 
+        _counters.Failed++;
+        command.TryFail(EtcdError.TooManyRequests);
+    }
+
+    private void Admit(PendingCommand command)
+    {
         if (command is TenantCommand tenant)
         {
             TakeInTurn(tenant);

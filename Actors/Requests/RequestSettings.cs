@@ -15,6 +15,9 @@ public sealed record RequestSettings(TimeSpan RequestTimeout, TimeSpan ElectionT
     /// <summary>Bytes of commands that may wait at once; more are refused likewise.</summary>
     public long PendingBytesMax { get; init; } = 128 * 1024 * 1024;
 
+    /// <summary>Bytes of commands that may wait for room among those.</summary>
+    internal long BurstBytesMax { get; init; }
+
     /// <summary>Whether clients' lease revokes may use the reserved capacity, as expiry always does (etcd's gate PriorityRequest).</summary>
     internal bool PrioritizesRevokes { get; init; }
 

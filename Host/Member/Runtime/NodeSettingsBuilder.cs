@@ -109,7 +109,11 @@ internal static class NodeSettingsBuilder
                 // A smaller window would fill before a checkpoint is due, or while it is written.
                 WindowBytes = Math.Max(Of(MemoryPlan.Window), 3 * checkpointBytes),
             },
-            Requests = requests with { PendingBytesMax = Fit(MemoryPlan.PendingProposals, requests.PendingBytesMax) },
+            Requests = requests with
+            {
+                PendingBytesMax = Fit(MemoryPlan.PendingProposals, requests.PendingBytesMax),
+                BurstBytesMax = Of(MemoryPlan.Burst),
+            },
             Apply = settings.Apply with
             {
                 CheckpointBytes = checkpointBytes,

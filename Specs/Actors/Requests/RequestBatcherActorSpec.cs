@@ -199,6 +199,38 @@ public sealed partial class RequestBatcherActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public void Burst_beyond_the_pending_bytes_waits_for_its_turn_up_to_its_own_limit()
+    {
+        var (requests, commands) = SubmitBurst();
+        Assert.Equal(EtcdError.TooManyRequests, ErrorOf(commands[3]));
+
+        requests.Tell(new BatchApplied(101, [new Outcome(1, new PutResult(7, null), EtcdError.None)]));
+
+        Assert.Equal([2UL], _raft.ExpectMsg<Propose>().Payloads.Select(CommandCodec.RequestIdOf));
+        Assert.False(commands[2].IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Burst_fails_once_the_log_has_no_room_or_after_half_the_timeout(bool isLogFull)
+    {
+        var (requests, commands) = SubmitBurst();
+
+        if (isLogFull)
+        {
+            requests.Tell(new ProposalsRefused([commands[0].Payload], ProposalRefusal.Overloaded));
+        }
+        else
+        {
+            Advance(Settings.RequestTimeout / 2);
+        }
+
+        Assert.All(commands[1..], static command => Assert.Equal(EtcdError.TooManyRequests, ErrorOf(command)));
+        Assert.False(commands[0].IsCompleted);
+    }
+
+    [Fact]
     public void Command_without_room_is_proposed_again_and_gets_too_many_requests_after_half_its_timeout()
     {
         Begin();
@@ -433,6 +465,20 @@ public sealed partial class RequestBatcherActorSpec : LongTimeoutTestKit
     {
         Settle();
         _raft.ExpectNoMsg(Quiet);
+    }
+
+    /// <summary>One command fills the pending bytes, and two more fit behind it.</summary>
+    private (IActorRef Requests, PendingCommand[] Commands) SubmitBurst()
+    {
+        var settings = Settings with { PendingBytesMax = 10_000, BurstBytesMax = 25_000 };
+        var requests = Sys.ActorOf(RequestBatcherActor.Props(settings, new(), appliedIndex: 100));
+        var put = AppliedStore.Put("a", new string('x', 10_000));
+        ulong[] ids = [1, 2, 3, 4];
+        var commands = Array.ConvertAll(ids, id => new PendingCommand(id, CommandCodec.Encode(id, put)));
+        Array.ForEach(commands, command => requests.Tell(new Submit(command)));
+        requests.Tell(new UseRaft(_raft));
+        Assert.Single(_raft.ExpectMsg<Propose>().Payloads);
+        return (requests, commands);
     }
 
     private void Begin()

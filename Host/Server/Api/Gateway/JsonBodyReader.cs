@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Server.Net.Budgets;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
@@ -40,7 +41,8 @@ internal sealed class JsonBodyReader(PipeReader body, MethodDescriptor method, P
             IMessage? message;
             try
             {
-                Hold(buffer.Length);
+                // The copy that parsing makes is charged when it is made.
+                Hold(buffer.Length * (ClientBudgets.RequestCopies - 1) / ClientBudgets.RequestCopies);
                 message = Read(ref buffer, result.IsCompleted);
             }
             catch

@@ -1,3 +1,4 @@
+using ActorEtcd.Dispatch;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Host.Server.Api.Grpc;
@@ -107,10 +108,10 @@ internal sealed class JsonGateway
         }
 
         var requests = new JsonBodyReader(http.RequestBody, method, _messages, BodyBytesMax) { TryHold = http.TryHoldBody };
-        IMessage? first;
+        Handover<IMessage>? first;
         try
         {
-            first = await requests.NextAsync(http.Aborted);
+            first = await requests.NextAsync(http.Aborted) is { } message ? new(message) : null;
         }
         catch (ProtoJsonException error)
         {
@@ -127,10 +128,17 @@ internal sealed class JsonGateway
             return;
         }
 
+        // The call charges the request from here on, and nothing else keeps a copy.
+        if (!method.IsClientStreaming)
+        {
+            http.ReleaseBody();
+        }
+
         await CallAsync(http, method, first, requests);
     }
 
-    private async ValueTask CallAsync(HttpCall http, MethodDescriptor method, IMessage? first, JsonBodyReader requests)
+    private async ValueTask CallAsync(
+        HttpCall http, MethodDescriptor method, Handover<IMessage>? first, JsonBodyReader requests)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.Aborted);
         var call = new LoopbackCall(
@@ -159,12 +167,17 @@ internal sealed class JsonGateway
     }
 
     private static async Task SendAsync(
-        LoopbackCall call, MethodDescriptor method, IMessage? first, JsonBodyReader requests, CancellationToken ended)
+        LoopbackCall call,
+        MethodDescriptor method,
+        Handover<IMessage>? first,
+        JsonBodyReader requests,
+        CancellationToken ended)
     {
         try
         {
             // An empty body means a default message for a unary request, and no messages for a request stream.
-            var next = first ?? (method.IsClientStreaming ? null : method.InputType.Parser.ParseFrom(ByteString.Empty));
+            var next = first?.Take()
+                ?? (method.IsClientStreaming ? null : method.InputType.Parser.ParseFrom(ByteString.Empty));
             while (next is not null && await call.SendAsync(next))
             {
                 next = method.IsClientStreaming ? await requests.NextAsync(ended) : null;

@@ -20,7 +20,6 @@ public sealed class BackpressureSpec
     // One bound is lowered at a time. At their defaults, another bound or a client budget could be the one that refuses.
     [Theory]
     [InlineData("request-batcher.pending-max = 10")]
-    [InlineData("request-batcher.pending-bytes-max = 16KiB")]
     public async Task Writes_beyond_a_bound_are_refused_and_not_applied(string setting)
     {
         await using var member = await SmallHeapMember.StartAsync(settings => WithHocon(settings, setting));
@@ -36,6 +35,7 @@ public sealed class BackpressureSpec
 
     // A write is refused only if it has waited for seconds, which takes a stalled machine.
     [Theory]
+    [InlineData("request-batcher.pending-bytes-max = 16KiB")]
     [InlineData("raft.uncommitted-bytes-max = 16KiB")]
     [InlineData("raft.unapplied-entries-max = 1")]
     public async Task Writes_beyond_a_bound_of_the_log_wait_and_are_applied_once(string setting)
