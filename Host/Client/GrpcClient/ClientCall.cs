@@ -16,6 +16,11 @@ internal abstract class ClientCall : IHeaderReceiver
     private const int MessageHeaderSize = 5;
     private const string CutOff = "the stream ended without a status";
 
+    /// <summary>The shared pool would keep a buffer of every size on the way to a larger message.</summary>
+    private const int AdoptedBytesMin = 64 * 1024;
+
+    private byte[]? _adopted;
+    private int _adoptedCount;
     private byte[] _partial = [];
     private int _partialCount;
     private int _httpStatus;
@@ -88,6 +93,11 @@ internal abstract class ClientCall : IHeaderReceiver
     /// <summary>Takes the payload of a DATA frame. Throws when it is not a sequence of gRPC messages.</summary>
     public void OnData(ReadOnlySpan<byte> payload)
     {
+        if (_adopted is { } adopted)
+        {
+            payload = Fill(adopted, payload);
+        }
+
         if (_partialCount == 0)
         {
             payload = TakeMessages(payload);
@@ -151,10 +161,16 @@ internal abstract class ClientCall : IHeaderReceiver
         DeadlineTimer?.Dispose();
         Cancellation.Unregister();
         ReleasePartial();
+        _adopted = null;
         OnCompleted(failure);
     }
 
     protected abstract void OnMessage(ReadOnlySpan<byte> message);
+
+    /// <summary>Whether the next message, if it is large, goes to <see cref="OnAdopted"/> instead.</summary>
+    protected virtual bool Adopts => false;
+
+    protected virtual void OnAdopted(byte[] message) => OnMessage(message);
 
     protected abstract void OnCompleted(Exception? failure);
 
@@ -206,6 +222,13 @@ internal abstract class ClientCall : IHeaderReceiver
                     $"grpc: received message larger than max ({length} vs. {Connection.Options.ResponseBytesMax})");
             }
 
+            if (length >= AdoptedBytesMin && Adopts)
+            {
+                _adoptedCount = 0;
+                bytes = Fill(_adopted = Connection.Options.NewResponse((int)length), bytes[MessageHeaderSize..]);
+                continue;
+            }
+
             if (bytes.Length - MessageHeaderSize < length)
             {
                 break;
@@ -216,6 +239,21 @@ internal abstract class ClientCall : IHeaderReceiver
         }
 
         return bytes;
+    }
+
+    /// <returns>The bytes that follow the message.</returns>
+    private ReadOnlySpan<byte> Fill(byte[] message, ReadOnlySpan<byte> bytes)
+    {
+        int count = Math.Min(bytes.Length, message.Length - _adoptedCount);
+        bytes[..count].CopyTo(message.AsSpan(_adoptedCount));
+        _adoptedCount += count;
+        if (_adoptedCount == message.Length)
+        {
+            _adopted = null;
+            OnAdopted(message);
+        }
+
+        return bytes[count..];
     }
 
     private void AppendPartial(ReadOnlySpan<byte> bytes)

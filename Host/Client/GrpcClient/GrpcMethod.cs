@@ -39,12 +39,15 @@ internal abstract class GrpcMethod
 
     /// <summary>An RPC whose request is encoded already; <paramref name="parse"/> reads the response.</summary>
     public static GrpcMethod<ReadOnlyMemory<byte>, TResponse> Encoded<TResponse>(
-        string service, string name, GrpcResponseParser<TResponse> parse)
+        string service, string name, GrpcResponseParser<TResponse> parse, Func<byte[], TResponse>? adopt = null)
     {
         return new GrpcMethod<ReadOnlyMemory<byte>, TResponse>(
             $"/{service}/{name}",
             static request => request.Length,
             static (request, target) => request.Span.CopyTo(target),
-            parse);
+            parse)
+        {
+            Adopt = adopt,
+        };
     }
 }

@@ -26,4 +26,7 @@ internal sealed class GrpcMethod<TRequest, TResponse> : GrpcMethod
     internal GrpcRequestWriter<TRequest> Write { get; }
 
     internal GrpcResponseParser<TResponse> Parse { get; }
+
+    /// <summary>If set, a large unary response gets an array of its own, which this takes as it is.</summary>
+    internal Func<byte[], TResponse>? Adopt { get; init; }
 }

@@ -69,6 +69,10 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _hasResponse = true;
     }
 
+    protected override bool Adopts => _method.Adopt is not null && !_hasResponse;
+
+    protected override void OnAdopted(byte[] message) => (_response, _hasResponse) = (_method.Adopt!(message), true);
+
     protected override void OnCompleted(Exception? failure)
     {
         if (failure == null && !_hasResponse)

@@ -31,7 +31,6 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
     private const int RequestBytesMax = (4 << 20) - (512 << 10);
 
     private const int OwnedKeysMax = 65_536;
-    private const long OwnedBytesMax = 64 << 20;
 
     private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(5);
 
@@ -60,7 +59,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
     {
         _options = options;
         _log = log;
-        _upstream = new Upstream(options);
+        _upstream = new Upstream(options, new ProxyMemory(TimeProvider.System).NewResponse);
         _space = new KeyNamespace(options.Namespace);
         var akkaLog = AkkaLogSetup.Use(log);
         _system = ActorSystem.Create("grpc-proxy", AkkaConfig.ForActorsAlone());
@@ -210,7 +209,8 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         }
 
         var leasingKeys = new KeyNamespace(_options.LeasingPrefix);
-        var table = new LeasingTable(leasingKeys, OwnedKeysMax, OwnedBytesMax, static () => Environment.TickCount64);
+        var table = new LeasingTable(
+            leasingKeys, OwnedKeysMax, ProxyMemory.CacheBytesMax, static () => Environment.TickCount64);
         var transfer = new OwnershipTransfer(kv, table, leasingKeys, TimeProvider.System);
         _leasing = new LeasingSession(_upstream, _space, leasingKeys, table, transfer, _options.LeasingTimeToLive, _log, TimeProvider.System);
         return new LeasingKv(kv, table, _leasing, transfer, leasingKeys, seen);

@@ -20,9 +20,8 @@ internal sealed class KvProxy(
     Upstream upstream, IClusterKv kv, AnonymousAccess access, NamespacedLeases? leases, RevisionsSeen seen, ProxyMetrics metrics, bool ordersReads)
 {
     private const int EntriesMax = 2048;
-    private const long CacheBytesMax = 64 << 20;
 
-    private readonly RangeCache _cache = new(EntriesMax, CacheBytesMax, TimeProvider.System);
+    private readonly RangeCache _cache = new(EntriesMax, ProxyMemory.CacheBytesMax, TimeProvider.System);
 
     public void Register(GrpcMethodTable table, KeyNamespace space)
     {
@@ -43,7 +42,7 @@ internal sealed class KvProxy(
         var context = CallContext.Of(call);
         if (!context.IsAnonymous)
         {
-            call.RespondEncoded(await kv.RangeAsync(request, context));
+            await call.RespondEncodedAsync(await kv.RangeAsync(request, context));
             return;
         }
 
@@ -51,7 +50,7 @@ internal sealed class KvProxy(
         var entry = AsSerializable(request);
         if (request.Serializable && await CachedAsync(context, entry, request.Revision) is { } kept)
         {
-            call.RespondEncoded(kept);
+            await call.RespondEncodedAsync(kept);
             return;
         }
 
@@ -60,7 +59,7 @@ internal sealed class KvProxy(
         var response = await kv.RangeAsync(request, context);
         _cache.Add(entry, keys, revision, response, begun);
         metrics.CacheKeys.Set(_cache.Count);
-        call.RespondEncoded(response);
+        await call.RespondEncodedAsync(response);
     }
 
     private static ByteString AsSerializable(RangeRequest request)
@@ -97,13 +96,13 @@ internal sealed class KvProxy(
     {
         await (leases?.RequireUsableAsync(request.Lease, call) ?? Task.CompletedTask);
         KeyInterval[] written = [new KeyInterval(request.Key, ByteString.Empty)];
-        call.RespondEncoded(await WriteAsync(written, kv.PutAsync, request, call));
+        await call.RespondEncodedAsync(await WriteAsync(written, kv.PutAsync, request, call));
     }
 
     private async ValueTask DeleteRangeAsync(DeleteRangeRequest request, GrpcCall call)
     {
         KeyInterval[] written = [new KeyInterval(request.Key, request.RangeEnd)];
-        call.RespondEncoded(await WriteAsync(written, kv.DeleteRangeAsync, request, call));
+        await call.RespondEncodedAsync(await WriteAsync(written, kv.DeleteRangeAsync, request, call));
     }
 
     private static TxnRequest ParseTxn(GrpcCall call, Google.Protobuf.MessageParser<TxnRequest> parser)
@@ -121,14 +120,14 @@ internal sealed class KvProxy(
 
         // Invalidate compared keys too: the comparison may have shown that their cached values are stale.
         InvalidateAll(compared);
-        call.RespondEncoded(response);
+        await call.RespondEncodedAsync(response);
     }
 
     private async ValueTask CompactAsync(CompactionRequest request, GrpcCall call)
     {
         var response = await upstream.UnaryAsync(RawMethod.Compact, request.ToByteArray(), CallContext.Of(call), mayRepeat: false);
         _cache.Compact(request.Revision);
-        call.RespondEncoded(response);
+        await call.RespondEncodedAsync(response);
     }
 
     private async Task<byte[]> WriteAsync<TRequest>(

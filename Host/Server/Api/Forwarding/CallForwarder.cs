@@ -30,7 +30,8 @@ internal sealed class CallForwarder(Upstream upstream)
     }
 
     private async ValueTask UnaryAsync(GrpcCall call, GrpcMethod<ReadOnlyMemory<byte>, byte[]> method, bool mayRepeat)
-        => call.RespondEncoded(await upstream.UnaryAsync(method, call.Request.ToArray(), CallContext.Of(call), mayRepeat));
+        => await call.RespondEncodedAsync(
+            await upstream.UnaryAsync(method, call.Request.ToArray(), CallContext.Of(call), mayRepeat));
 
     private async ValueTask ServerStreamAsync(GrpcCall call, GrpcMethod<ReadOnlyMemory<byte>, byte[]> method)
     {

@@ -12,5 +12,5 @@ internal static class RawMethod
     public static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> Compact = Of(EtcdMethods.Kv, "Compact");
 
     public static GrpcMethod<ReadOnlyMemory<byte>, byte[]> Of(string service, string name)
-        => GrpcMethod.Encoded(service, name, static bytes => bytes.ToArray());
+        => GrpcMethod.Encoded(service, name, static bytes => bytes.ToArray(), adopt: static bytes => bytes);
 }

@@ -11,17 +11,23 @@ namespace ActorEtcd.Host.Server.Api.Forwarding;
 /// </summary>
 internal sealed class Upstream : IAsyncDisposable
 {
+    /// <summary>A read with this refusal is repeated. A write has taken effect.</summary>
+    public const string NoMemory = "the gRPC proxy has no memory left for the response; give it more";
+
     private static readonly TimeSpan ReachWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MemoryPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan SuspectFor = TimeSpan.FromSeconds(3);
 
     private readonly UpstreamOptions _options;
+    private readonly Func<int, byte[]> _newResponse;
     private ImmutableArray<UpstreamEndpoint> _endpoints;
     private uint _turn;
 
-    public Upstream(UpstreamOptions options)
+    public Upstream(UpstreamOptions options, Func<int, byte[]>? newResponse = null)
     {
         _options = options;
+        _newResponse = newResponse ?? HeapLimit.NewBytes;
         _endpoints = [.. options.Endpoints.Select(EndpointOf)];
         Wake();
     }
@@ -72,6 +78,12 @@ internal sealed class Upstream : IAsyncDisposable
                 return await channel.UnaryAsync(method, request, context.Remaining, context.Cancellation, metadata);
             }
             catch (GrpcCallException failure)
+                when (mayRepeat && failure.Detail == NoMemory && Environment.TickCount64 < giveUpAt)
+            {
+                // The member has begun the response, so each attempt costs it a read.
+                await Task.Delay(MemoryPause, context.Cancellation);
+            }
+            catch (GrpcCallException failure)
             {
                 var hasNoLeader = failure.Detail == EtcdErrors.NoLeader.Message;
                 if (hasNoLeader || failure.Code == StatusCode.DeadlineExceeded)
@@ -113,6 +125,7 @@ internal sealed class Upstream : IAsyncDisposable
             ConnectTimeout = ReachWithin,
             StreamWindowBytes = 1 << 20,
             ResponseBytesMax = _options.ReceiveBytesMax,
+            NewResponse = _newResponse,
             KeepAliveTime = _options.DialKeepAliveTime > TimeSpan.Zero ? _options.DialKeepAliveTime : Timeout.InfiniteTimeSpan,
             KeepAliveTimeout = _options.DialKeepAliveTimeout,
             KeepAliveWithoutCalls = _options.PermitWithoutStream,

@@ -152,6 +152,9 @@ internal sealed partial class GrpcCall
     /// <summary>Like <see cref="Reserve"/>, for a handler that can do with less.</summary>
     public bool TryReserve(long bytes) => _resultCharge.TrySet(bytes);
 
+    /// <summary>Writes a message that is encoded already. A large one is not copied, but paced by the client.</summary>
+    public ValueTask RespondEncodedAsync(byte[] message) => RespondAsync(new EncodedMessage(message));
+
     /// <summary>Writes a message that is encoded already, without flushing.</summary>
     public void RespondEncoded(ReadOnlySpan<byte> message)
     {

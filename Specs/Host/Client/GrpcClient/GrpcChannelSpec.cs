@@ -12,6 +12,9 @@ namespace ActorEtcd.Specs.Host.Client.GrpcClient;
 public sealed class GrpcChannelSpec
 {
     private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> Echo = Method("Echo");
+    private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> AdoptedEcho =
+        new(Echo.Path, Echo.Size, Echo.Write, Echo.Parse) { Adopt = static bytes => bytes };
+
     private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> Fail = Method("Fail");
     private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> Hang = Method("Hang");
     private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> Cut = Method("Cut");
@@ -33,6 +36,7 @@ public sealed class GrpcChannelSpec
         for (int i = 0; i < 3; i++)
         {
             Assert.Equal(message, await channel.UnaryAsync(Echo, message));
+            Assert.Equal(message, await channel.UnaryAsync(AdoptedEcho, message));
         }
     }
 
