@@ -70,6 +70,14 @@ internal static class MemoryPlan
 
     public static HeapShare OldViews { get; } = new("Old versions of the index", 1, 32) { Peaks = HeapPeaks.Clients };
 
+    /// <summary>The cache of events, and the batches that wait for the hub.</summary>
+    public static HeapShare WatchEvents { get; } = new("The newest changes, before and after they are matched", 1, 64)
+    {
+        BytesMax = 32 * MiB,
+        Peaks = HeapPeaks.Clients,
+        Copies = 2,
+    };
+
     /// <summary>The leader admits proposals only while its uncommitted entries fit too.</summary>
     public static HeapShare Window { get; } = new("The window: entries that are not yet checkpointed", 3, 16)
     {

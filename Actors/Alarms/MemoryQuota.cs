@@ -1,6 +1,5 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Store;
-using ActorEtcd.Watch;
 
 namespace ActorEtcd.Alarms;
 
@@ -33,12 +32,8 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
     /// <summary>The enforced quota as it is saved: without the copies, which release 0.5.0 does not count.</summary>
     public long ExtendedBytes => EnforcedBytes - CopyBytes;
 
-    /// <summary>What one large delete or its events may take.</summary>
+    /// <summary>What one large delete may take.</summary>
     public long SpareBytes => HeapBytes == 0 ? long.MaxValue : Math.Max(HeapBytes / 64, CeilingBytes - UsedBytes);
-
-    /// <summary>The <see cref="SpareBytes"/>, as all watch streams share them.</summary>
-    public SpareMemory Spare => LazyInitializer.EnsureInitialized(
-        ref field, () => new SpareMemory(() => SpareBytes, () => Math.Max(0, configuredBytes - UsedBytes)));
 
     /// <summary>Whether a checkpoint that fills the quota can be loaded while the present store serves reads.</summary>
     public bool HasSpaceForSecondIndex => UsedBytes <= configuredBytes / 2;

@@ -47,6 +47,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
 
     private readonly ApplyListeners _listeners;
     private readonly ViewSource _views;
+    private readonly HubBacklog _watchBacklog;
     private readonly ReplicatedSource _replicated;
     private readonly ApplySettings _settings;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -77,6 +78,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _applier = applier.Take();
         _listeners = listeners;
         _views = views;
+        _watchBacklog = new HubBacklog(settings.WatchBacklogBytes);
         _replicated = replicated;
         _settings = settings;
         _index = _checkpointIndex = manifest.Index;
@@ -392,10 +394,10 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             _replicated.Counters.CountPutBytes(change.IsTombstone ? 0 : change.Record.Length);
         }
 
-        // Without the memory for all events, each watcher reads only its own from the store.
-        _listeners.Watch.Tell(WatchEvents.OfBatch(batch.Changes, _settings.SpareBytes) is { } events
-            ? new EventsApplied(batch.View, events)
-            : (object)new StoreReplaced(batch.View));
+        if (_watchBacklog.TryAdd(new EventsApplied(batch.View, batch.Changes)) is { } applied)
+        {
+            _listeners.Watch.Tell(applied);
+        }
     }
 
     private void Release()

@@ -34,8 +34,8 @@ public sealed record ApplySettings(long SnapshotCount)
     /// <summary>Receives the applied entries; null without continuous backup.</summary>
     internal BackupFeed? BackupFeed { get; init; }
 
-    /// <summary>The memory that the events of one revision may take now.</summary>
-    internal Func<long> SpareBytes { get; init; } = static () => long.MaxValue;
+    /// <summary>The size of the <see cref="Watch.HubBacklog"/>.</summary>
+    internal long WatchBacklogBytes { get; init; } = long.MaxValue;
 
     /// <summary>Whether a follower is catching up from this member's segments.</summary>
     internal Func<bool> IsSendingCheckpoint { get; init; } = static () => false;

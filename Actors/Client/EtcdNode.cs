@@ -110,7 +110,7 @@ public sealed partial class EtcdNode
     }
 
     /// <summary>Opens a stream of watchers; the actor takes <see cref="CreateWatch"/>, <see cref="CancelWatch"/> and <see cref="RequestProgress"/>, and is stopped to end it.</summary>
-    public ValueTask<IActorRef> OpenWatchStreamAsync(IWatchSink sink)
+    internal ValueTask<IActorRef> OpenWatchStreamAsync(IWatchSink sink)
     {
         RefuseWhileLoading();
         var reply = new Pending<IActorRef>();

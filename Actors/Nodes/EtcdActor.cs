@@ -288,16 +288,14 @@ internal sealed class EtcdActor : UntypedActor
             EarlierBytes = _settings.EarlierMemoryQuotaBytes,
             MayCompact = _settings.AutoCompaction.CompactsNearQuota,
         };
-        var watchSettings = _settings.Watch with { SpareBytes = () => memory.SpareBytes };
         var applySettings = _settings.Apply with
         {
             Member = _settings.Raft.Id,
-            SpareBytes = () => memory.Spare.FreeBytes,
             WindowBytes = _settings.Raft.WindowBytes,
             Progress = _status.Checkpoints,
             IsSendingCheckpoint = () => _status.IsSendingCheckpoint,
         };
-        var watch = Context.ActorOf(WatchHubActor.Props(views, watchSettings).WithDispatcher(Dispatcher), "watch");
+        var watch = Context.ActorOf(WatchHubActor.Props(views, _settings.Watch).WithDispatcher(Dispatcher), "watch");
         _lease = Context.ActorOf(
             LeaseActor.Props(
                 _settings.Lease with { MayCheckpoint = MayCheckpointLeases },

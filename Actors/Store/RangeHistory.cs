@@ -15,25 +15,38 @@ internal static class RangeHistory
     /// </summary>
     public static List<RevisionNode>? Find(KeyTree keys, KeyBounds range, long fromRevision, long toRevision)
     {
+        var collector = new Collector { Changes = [], From = fromRevision, To = toRevision };
+        if (!TryVisit(keys, range, ref collector))
+        {
+            return null;
+        }
+
+        collector.Changes!.Sort(static (a, b) => a.Revision.CompareTo(b.Revision));
+        return collector.Changes;
+    }
+
+    /// <summary>Like <see cref="Find"/>, for the revision of the first change, or else the one after the last.</summary>
+    public static long? First(KeyTree keys, KeyBounds range, long fromRevision, long toRevision)
+    {
+        var collector = new Collector { From = fromRevision, To = toRevision };
+        return TryVisit(keys, range, ref collector) ? collector.To + 1 : null;
+    }
+
+    private static bool TryVisit(KeyTree keys, KeyBounds range, ref Collector collector)
+    {
         if (keys.CountLive(range) > KeysMax)
         {
-            return null;
+            return false;
         }
 
-        var collector = new Collector { Changes = [], From = fromRevision, To = toRevision };
         keys.Visit(range, ref collector);
-        if (collector.Keys > KeysMax)
-        {
-            return null;
-        }
-
-        collector.Changes.Sort(static (a, b) => a.Revision.CompareTo(b.Revision));
-        return collector.Changes;
+        return collector.Keys <= KeysMax;
     }
 
     private struct Collector : IKeyVisitor
     {
-        public List<RevisionNode> Changes;
+        /// <summary>If null, <see cref="To"/> is lowered until no change remains.</summary>
+        public List<RevisionNode>? Changes;
         public long From;
         public long To;
         public int Keys;
@@ -42,6 +55,12 @@ internal static class RangeHistory
         {
             for (var node = head.At(To); node is { } change && change.Main >= From; node = change.Prev)
             {
+                if (Changes is null)
+                {
+                    To = change.WithOlder((change.At(From - 1)?.Older ?? -1) + 1).Main - 1;
+                    break;
+                }
+
                 Changes.Add(change);
             }
 

@@ -181,6 +181,13 @@ public sealed class StoreView
             : Events(fromRevision, toRevision);
 
     /// <summary>
+    /// The first of these revisions that changed the range, or else the one after them; null if only
+    /// <see cref="Events"/> can tell.
+    /// </summary>
+    internal long? FirstChangeOf(KeyBounds range, long fromRevision, long toRevision)
+        => fromRevision > CompactRevision ? RangeHistory.First(Keys, range, fromRevision, toRevision) : null;
+
+    /// <summary>
     /// The records that remain once the compaction has finished, in revision order: every change since the compact revision,
     /// and of the older ones those that the compaction keeps. The same each time it is enumerated.
     /// </summary>

@@ -18,9 +18,11 @@ internal sealed class ViewHold(HeldViews held) : IDisposable
     /// The kept view, or else the current one, which has the same revisions until they are compacted. A store that has
     /// replaced the view's may have another history, so the client is sent to another member instead.
     /// </summary>
-    public StoreView GetView() => Kept ?? (held.Current is var current && current.Index.IsOfSameIndex(_version)
-        ? current
-        : throw new EtcdException(EtcdError.TimeoutWaitAppliedIndex));
+    public StoreView GetView() => TryGetView() ?? throw new EtcdException(EtcdError.TimeoutWaitAppliedIndex);
+
+    /// <summary>The same, but null if the store was replaced.</summary>
+    public StoreView? TryGetView()
+        => Kept ?? (held.Current is var current && current.Index.IsOfSameIndex(_version) ? current : null);
 
     /// <summary>Replaces the kept view. A read that ends after its caller has left keeps nothing.</summary>
     public void Keep(StoreView view)

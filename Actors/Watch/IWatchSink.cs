@@ -1,13 +1,17 @@
 namespace ActorEtcd.Watch;
 
 /// <summary>
-/// Receives the responses of one watch stream. A sink never drops a response: it signals backpressure through the result of
-/// <see cref="Write"/> and sends <see cref="SinkDrained"/> to the stream actor when it has capacity again.
+/// Receives the responses of one watch stream, and disposes their events once they are sent. A sink never drops a
+/// response: it signals backpressure through the result of <see cref="Write"/>, and sends <see cref="SinkDrained"/> to
+/// the stream actor when it has capacity again.
 /// </summary>
-public interface IWatchSink
+internal interface IWatchSink
 {
-    /// <returns>True if the sink has capacity for more; false pauses the stream's watchers.</returns>
+    /// <returns>False if the stream must send no more events for now.</returns>
     bool Write(WatchUpdate update);
+
+    /// <summary>Whether the next response may take this much of the heap. A small one always may.</summary>
+    bool HasRoom(long bytes) => true;
 
     /// <summary>Called when the stream actor has stopped. No further calls follow.</summary>
     void Complete();

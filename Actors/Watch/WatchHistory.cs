@@ -1,127 +1,112 @@
-using System.Collections.Immutable;
 using ActorEtcd.Store;
 
 namespace ActorEtcd.Watch;
 
-/// <summary>Replays store history to watchers, in whole revisions.</summary>
-/// <param name="send">Sends a non-empty batch of events to one watcher.</param>
-/// <param name="memory">Accounts for the events; null for no limit.</param>
-internal sealed class WatchHistory(Action<Watcher, StoreView, ImmutableArray<WatchEvent>> send, IWatchMemory? memory = null)
+/// <summary>
+/// Reads a watcher's events from the store, one slice at a time. The revisions must not lie below the view's compact
+/// revision, and a record that cannot be read throws <see cref="SegmentCorruptedException"/>.
+/// </summary>
+internal static class WatchHistory
 {
-    /// <summary>More events than this are built only after their memory is reserved.</summary>
-    public const int LargeBatchEvents = 256;
+    /// <summary>The most revisions of a slice, so that other watchers get their turn.</summary>
+    public const int SliceRevisions = 256;
 
-    /// <summary>The memory of an event that no other stream shares. That of a delete has no copy of its key.</summary>
-    public const int EventBytes = 200;
-
-    /// <summary>A client that is short of memory still advances, in small steps.</summary>
-    private const int SmallSliceBytes = 4096;
-
-    /// <summary>The memory that the events of one revision may take now.</summary>
-    public Func<long> SpareBytes { get; init; } = static () => long.MaxValue;
-
-    /// <summary>Whether the watcher's next revision exceeds the member's memory, whatever other clients do.</summary>
-    public bool IsStuck(Watcher watcher)
-        => watcher.LargeRevision.Revision == watcher.NextRevision && !Fits(watcher.LargeRevision.Events);
-
-    /// <summary>
-    /// Sends the events from the watcher's cursor through <paramref name="last"/> and advances the cursor. Stops early after
-    /// <see cref="WatchSettings.SliceBytes"/>, so that other watchers are not starved.
-    /// </summary>
-    /// <returns>False if the cursor stopped at a large revision for which there is no memory yet.</returns>
-    /// <exception cref="SegmentCorruptedException">A record cannot be read; the revisions before it were sent.</exception>
-    public bool Deliver(StoreView view, Watcher watcher, long last)
+    /// <summary>Looks for the watcher's first event from one revision through another, and reads none.</summary>
+    public static Slice Seek(StoreView view, CreateWatch watch, long from, long until)
     {
-        var isAtLargeRevision = watcher.LargeRevision.Revision == watcher.NextRevision;
-        var hasMemory = memory?.TryReserve(isAtLargeRevision ? watcher.LargeRevision.Events : WatchSettings.SliceBytes / EventBytes) != false;
-        if (isAtLargeRevision && !hasMemory)
+        if (view.FirstChangeOf(new KeyBounds(watch.Range.Start, watch.Range.End), from, until) is not { } first)
         {
-            return false;
+            return Read(view, held: null, watch, from, until, roomBytes: 0);
         }
 
-        var events = ImmutableArray.CreateBuilder<WatchEvent>();
-        var ofRevision = 0;
-        long size = 0;
-        long sent = 0;
+        return first <= until && (watch.NoPut || watch.NoDelete)
+            ? Read(view, held: null, watch, first, until, roomBytes: 0)
+            : new Slice(EventList.Empty, first, IsAtEvent: first <= until);
+    }
+
+    /// <summary>
+    /// Reads whole revisions until they fill the room. One whose events alone exceed the room is read as it is sent.
+    /// </summary>
+    public static Slice Read(StoreView view, HeldViews? held, CreateWatch watch, long from, long until, long roomBytes)
+    {
+        var last = Math.Min(until, from + SliceRevisions - 1);
+        var events = new List<WatchEvent>();
+
+        // The revision that is being read: its number, the events before it, and its heap.
+        var (revision, before, heapBytes) = (0L, 0, 0L);
+        var bytes = 0L;
         try
         {
-            foreach (var record in Covering(view, watcher, watcher.NextRevision, last))
+            foreach (var record in view.EventsCovering(new KeyBounds(watch.Range.Start, watch.Range.End), from, last))
             {
-                if (!Matches(watcher, record))
+                if (!watch.Matches(record))
                 {
                     continue;
                 }
 
-                // Read before sending: if this record is corrupt, the catch block needs the unsent events to reset the cursor.
-                var watchEvent = WatchEvents.Of(view, record, watcher.Watch.PrevKv);
-                ofRevision = events.Count > 0 && events[^1].Revision == watchEvent.Revision ? ofRevision + 1 : 0;
-                if (ofRevision == LargeBatchEvents && !TryReserve(view, watcher, watchEvent.Revision))
+                if (record.Revision.Main != revision)
                 {
-                    SendBeforeLastRevision(watcher, view, events);
-                    return false;
-                }
-
-                // Split only at revision boundaries: the events of one revision must arrive together.
-                if (size >= (hasMemory ? WatchSettings.ResponseBytes : SmallSliceBytes) && events[^1].Revision != watchEvent.Revision)
-                {
-                    SendAny(watcher, view, events);
-                    watcher.NextRevision = watchEvent.Revision;
-                    sent += size;
-                    size = 0;
-                    if (sent >= WatchSettings.SliceBytes || !hasMemory)
+                    (revision, before, heapBytes) = (record.Revision.Main, events.Count, 0);
+                    if (bytes >= roomBytes)
                     {
-                        return true;
+                        return UpToRevision();
                     }
                 }
+                else if (heapBytes > roomBytes)
+                {
+                    return before > 0 ? UpToRevision() : new(Large(view, held!, watch, revision), revision + 1, false);
+                }
 
-                events.Add(watchEvent);
-                size += EventBytes + watchEvent.Kv.Length + watchEvent.PrevKv.Length;
+                var happened = WatchEvents.OfRecord(record);
+                happened = HasPrevKvs(view, watch, revision) ? WatchEvents.WithPrevKv(view, happened) : happened;
+                events.Add(happened);
+                heapBytes += EventList.HeapBytesOf(happened);
+                bytes += EventList.HeapBytesOf(happened) + EventList.EncodedBytesOf(happened);
             }
         }
-        catch (SegmentCorruptedException) when (events.Count > 0)
+        catch (SegmentCorruptedException) when (before > 0)
         {
-            // The last revision may be incomplete, so drop it and read it again later.
-            SendBeforeLastRevision(watcher, view, events);
+            // The last revision may be incomplete. The next slice begins with it.
+            return UpToRevision();
+        }
+
+        return new Slice(EventList.Of([.. events]), last + 1, IsAtEvent: false);
+
+        Slice UpToRevision() => new(EventList.Of([.. events.Take(before)]), revision, IsAtEvent: true);
+    }
+
+    // For a change at the compact revision, the previous record may already be removed. etcd omits it too.
+    private static bool HasPrevKvs(StoreView view, CreateWatch watch, long revision)
+        => watch.PrevKv && revision > view.CompactRevision;
+
+    // The records need no index, so only previous key-values keep heap alive, and the held views bound that.
+    private static EventList Large(StoreView view, HeldViews held, CreateWatch watch, long revision)
+    {
+        var events = view.WithoutIndex().Events(revision, revision).Where(watch.Matches).Select(WatchEvents.OfRecord);
+        if (!HasPrevKvs(view, watch, revision))
+        {
+            return EventList.Reading(events, hold: null);
+        }
+
+        var hold = new ViewHold(held);
+        hold.Keep(view);
+        try
+        {
+            return EventList.Reading(events.Select(happened => WithPrevKv(hold, happened)), hold);
+        }
+        catch
+        {
+            hold.Dispose();
             throw;
         }
-
-        SendAny(watcher, view, events);
-        watcher.NextRevision = Math.Max(watcher.NextRevision, last + 1);
-        return true;
     }
 
-    private static IEnumerable<StoreRecord> Covering(StoreView view, Watcher watcher, long first, long last)
-        => view.EventsCovering(new KeyBounds(watcher.Watch.Range.Start, watcher.Watch.Range.End), first, last);
+    private static WatchEvent WithPrevKv(ViewHold hold, WatchEvent happened)
+        => hold.TryGetView() is { HasIndex: true } view && view.CompactRevision < happened.Revision
+            ? WatchEvents.WithPrevKv(view, happened)
+            : throw new EtcdException(EtcdError.Compacted);
 
-    private static bool Matches(Watcher watcher, StoreRecord record) => watcher.Watch.Range.Contains(record.Key) && !watcher.IsFiltered(record.IsTombstone);
-
-    private bool TryReserve(StoreView view, Watcher watcher, long revision)
-    {
-        // Remembered, so that a retry does not count again.
-        if (watcher.LargeRevision.Revision != revision)
-        {
-            var events = Covering(view, watcher, revision, revision).Count(one => Matches(watcher, one));
-            watcher.LargeRevision = (revision, events);
-        }
-
-        return Fits(watcher.LargeRevision.Events) && memory?.TryReserve(watcher.LargeRevision.Events) != false;
-    }
-
-    private bool Fits(int events) => (long)events * EventBytes <= SpareBytes();
-
-    private void SendBeforeLastRevision(Watcher watcher, StoreView view, ImmutableArray<WatchEvent>.Builder events)
-    {
-        watcher.NextRevision = events[^1].Revision;
-        events.RemoveAll(e => e.Revision == watcher.NextRevision);
-        SendAny(watcher, view, events);
-    }
-
-    private void SendAny(Watcher watcher, StoreView view, ImmutableArray<WatchEvent>.Builder events)
-    {
-        memory?.Reserve(events.Count);
-        if (events.Count > 0)
-        {
-            send(watcher, view, events.DrainToImmutable());
-        }
-    }
+    /// <param name="Next">The watcher has no further event below this revision.</param>
+    /// <param name="IsAtEvent">Whether it has one at that revision.</param>
+    internal readonly record struct Slice(EventList Events, long Next, bool IsAtEvent);
 }

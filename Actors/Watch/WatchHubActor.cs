@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Store;
 using Akka.Actor;
@@ -6,39 +5,44 @@ using Akka.Actor;
 namespace ActorEtcd.Watch;
 
 /// <summary>
-/// Routes each published batch of events to the streams that watch a matching range. Watchers that are behind read from the store and
-/// join this live feed once they have caught up.
+/// Marks the watchers that each published batch concerns, and wakes their streams.
 /// <code>
-/// EventsApplied     sends one LiveEvents per matching stream; as StoreReplaced if the batch does not list all its changes
-/// StoreReplaced     unsubscribes all watchers, which then catch up from the store
+/// EventsApplied     marks the matching watchers; all of them, for revisions whose changes it has not been told
+/// StoreReplaced     marks all watchers
 /// AuthChanged       passed on to every stream
 /// OpenWatchStream   creates a WatchStreamActor
-/// JoinLive          subscribes a watcher; replies with the revision after which it receives every event
-/// LeaveLive         unsubscribes a watcher
-/// PauseLive         unsubscribes the stream's watchers; replies with the last dispatched revision
-/// ProgressQuery     replies with the last dispatched revision, after the next batch if the stream needs a later one
-/// Terminated        unsubscribes the stream's watchers
+/// AddWatcher        marks the watcher for its history, and from then on for its events
+/// RemoveWatcher     forgets the watcher
+/// AwaitRevision     tells the stream the hub's position, once that has reached the revision
+/// ExpireCache       drops the events that nobody has fetched
+/// Terminated        forgets the stream's watchers
 /// </code>
-/// Invariant: a subscribed watcher receives every event in its range after its join revision, in order.
+/// Invariant: each event of a watcher, from its start revision through the hub's revision, lies within one of its marks.
 /// </summary>
-internal sealed class WatchHubActor : UntypedActor
+internal sealed class WatchHubActor : UntypedActor, IWithTimers
 {
+    public static readonly TimeSpan CacheInterval = TimeSpan.FromSeconds(5);
+
     private readonly ViewSource _views;
     private readonly WatchSettings _settings;
-    private readonly WatcherIndex<Range> _index = new();
-    private readonly Dictionary<IActorRef, Stream> _streams = [];
-    private readonly List<Range> _matched = [];
-    private readonly List<Stream> _matchedStreams = [];
-    private readonly List<(IActorRef Stream, long Token)> _deferredProgress = [];
+    private readonly WatcherGroups _groups;
+    private readonly EventCache _cache;
+    private readonly Dictionary<IActorRef, HubStream> _streams = [];
+
+    // The streams that have marks in the batch, and those that await a revision.
+    private readonly List<HubStream> _marked = [];
+    private readonly List<HubStream> _awaiting = [];
     private long _revision;
     private long _lastStream;
+    private bool _isTimerSet;
 
     public WatchHubActor(ViewSource views, WatchSettings settings)
     {
-        _views = views;
-        _settings = settings;
-        _revision = views.Current.Revision;
+        (_views, _settings, _revision) = (views, settings, views.Current.Revision);
+        (_groups, _cache) = (new WatcherGroups(settings.CacheBytes), new EventCache(settings.CacheBytes));
     }
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(ViewSource views, WatchSettings settings)
         => Akka.Actor.Props.Create(() => new WatchHubActor(views, settings));
@@ -59,15 +63,14 @@ internal sealed class WatchHubActor : UntypedActor
     {
         switch (message)
         {
-            case EventsApplied applied when applied.View.UnreportedRevision > _revision: Replace(applied.View); break;
             case EventsApplied applied: Dispatch(applied); break;
-            case JoinLive join: Join(join); break;
-            case LeaveLive leave: Leave(leave); break;
-            case PauseLive: Pause(); break;
-            case ProgressQuery query: ReportProgress(query); break;
+            case AddWatcher add: Add(add); break;
+            case RemoveWatcher remove: Remove(remove.Watcher); break;
+            case AwaitRevision wanted: Await(wanted); break;
             case OpenWatchStream open: Open(open); break;
-            case StoreReplaced replaced: Replace(replaced.View); break;
+            case StoreReplaced replaced: SkipTo(replaced.View.Revision); break;
             case AuthChanged changed: Broadcast(changed); break;
+            case ExpireCache: Expire(); break;
             case Terminated terminated: Forget(terminated.ActorRef); break;
             default: Unhandled(message); break;
         }
@@ -82,11 +85,11 @@ internal sealed class WatchHubActor : UntypedActor
         open.Reply.TryComplete(stream);
     }
 
-    private Stream Register(IActorRef actor)
+    private HubStream Register(IActorRef actor)
     {
         if (!_streams.TryGetValue(actor, out var stream))
         {
-            _streams[actor] = stream = new Stream(actor);
+            _streams[actor] = stream = new HubStream();
             Context.Watch(actor);
         }
 
@@ -101,192 +104,141 @@ internal sealed class WatchHubActor : UntypedActor
         }
     }
 
-    private void Join(JoinLive join)
+    private void Add(AddWatcher add)
     {
-        var stream = Register(Sender);
-        if (_index.Get(join.Range) is not { } range)
+        var (stream, watcher) = (Register(Sender), add.Watcher);
+        (stream.Marks, stream.Added) = (add.Marks, watcher.Number);
+        stream.Watchers.Add(watcher);
+        _groups.Add(watcher, stream);
+        if (watcher.Watch.StartRevision <= _revision)
         {
-            range = new Range(join.Range);
-            _index.Add(join.Range, range);
+            stream.Batch.Add((watcher, new Mark(watcher.Watch.StartRevision, _revision, _revision)));
         }
 
-        var joined = new Joined(join.Join, stream, range);
-        stream.Joined.Add(join.Join, joined);
-        range.Joined.Add(joined);
-        Sender.Tell(new JoinedLive(join.Join, _revision));
+        stream.Wake(_revision);
     }
 
-    private void Leave(LeaveLive leave)
+    private void Remove(Watcher watcher)
     {
-        if (_streams.TryGetValue(Sender, out var stream) && stream.Joined.Remove(leave.Join, out var joined))
+        if (_streams.TryGetValue(Sender, out var stream) && stream.Watchers.Remove(watcher))
         {
-            Leave(joined);
+            _groups.Remove(watcher);
         }
-    }
-
-    private void Leave(Joined joined)
-    {
-        var range = joined.Range;
-        range.Joined.Remove(joined);
-        if (range.Joined.Count == 0)
-        {
-            _index.Remove(range.Keys);
-        }
-    }
-
-    private void LeaveAll(Stream stream)
-    {
-        foreach (var joined in stream.Joined.Values)
-        {
-            Leave(joined);
-        }
-
-        stream.Joined.Clear();
-    }
-
-    private void Pause()
-    {
-        if (_streams.TryGetValue(Sender, out var stream))
-        {
-            LeaveAll(stream);
-        }
-
-        Sender.Tell(new LeftLive(_revision, IsRequested: true));
     }
 
     private void Forget(IActorRef stopped)
     {
         if (_streams.Remove(stopped, out var stream))
         {
-            LeaveAll(stream);
+            foreach (var watcher in stream.Watchers)
+            {
+                _groups.Remove(watcher);
+            }
         }
+    }
+
+    private void Await(AwaitRevision wanted)
+    {
+        var stream = Register(Sender);
+        if (wanted.Revision <= _revision)
+        {
+            stream.Wake(_revision);
+            return;
+        }
+
+        if (stream.Awaited == 0)
+        {
+            _awaiting.Add(stream);
+        }
+
+        stream.Awaited = wanted.Revision;
     }
 
     private void Dispatch(EventsApplied applied)
     {
-        if (_index.Count > 0)
+        var view = applied.View;
+        SkipTo(view.UnreportedRevision > _revision ? view.Revision : applied.Changes[0].Revision.Main - 1);
+        if (view.Revision > _revision)
         {
-            foreach (var watchEvent in applied.Events)
-            {
-                _index.Find(watchEvent.Key, (_matched, watchEvent), static (state, range) =>
-                {
-                    if (range.Events.Count == 0)
-                    {
-                        state._matched.Add(range);
-                    }
-
-                    if (range.Events.Count == range.Events.Capacity)
-                    {
-                        HeapLimit.WithLargeArrays(
-                            range.Events, static events => events.Capacity = Math.Max(1, 2 * events.Count));
-                    }
-
-                    range.Events.Add(state.watchEvent);
-                });
-            }
-
-            Dispatch(applied.View);
+            Advance(view.Revision, _groups.Match(view, applied.Changes));
         }
 
-        Advance(applied.View.Revision);
+        SkipTo(applied.Backlog?.Remove(applied) ?? 0);
     }
 
-    private void Dispatch(StoreView view)
+    private void SkipTo(long revision)
     {
+        if (revision > _revision)
+        {
+            Advance(revision, _groups.MatchAll(_revision + 1, revision));
+        }
+    }
+
+    private void Advance(long revision, List<WatcherGroup> matched)
+    {
+        _revision = revision;
+        _cache.Trim();
         var watchers = 0;
-        foreach (var range in _matched)
+        foreach (var group in matched)
         {
             // The response to the write may be waiting for this thread.
-            watchers += range.Joined.Count;
+            watchers += group.Watchers.Count;
             if (watchers > InlineExecutor.MaxWaiting)
             {
                 InlineExecutor.ReleaseWaitingWork();
             }
 
-            var events = HeapLimit.WithLargeArrays(range.Events, static events => events.DrainToImmutable());
-            foreach (var joined in range.Joined)
+            var mark = group.MarkMatches(revision);
+            _cache.Add(mark);
+            foreach (var (watcher, stream) in group.Watchers)
             {
-                if (joined.Stream.Events.Count == 0)
+                if (stream.Batch.Count == 0)
                 {
-                    _matchedStreams.Add(joined.Stream);
+                    _marked.Add(stream);
                 }
 
-                joined.Stream.Events.Add(new RangeEvents(joined.Number, events));
+                stream.Batch.Add((watcher, mark));
             }
         }
 
-        foreach (var stream in _matchedStreams)
+        foreach (var stream in _marked)
         {
-            stream.Actor.Tell(new LiveEvents(view, stream.Events.DrainToImmutable()));
+            stream.Wake(revision);
         }
 
-        _matched.Clear();
-        _matchedStreams.Clear();
-    }
-
-    private void Replace(StoreView view)
-    {
-        foreach (var stream in _streams.Values)
+        _marked.Clear();
+        if (_awaiting.Count > 0)
         {
-            LeaveAll(stream);
-            stream.Actor.Tell(new LeftLive(_revision, IsRequested: false));
+            _awaiting.RemoveAll(WakeIfReached);
         }
 
-        Advance(view.Revision);
+        SetTimer();
     }
 
-    private void ReportProgress(ProgressQuery query)
+    private bool WakeIfReached(HubStream stream)
     {
-        if (_revision < query.AtLeast)
+        if (stream.Awaited <= _revision)
         {
-            _deferredProgress.Add((Sender, query.Token));
-            return;
+            stream.Awaited = 0;
+            stream.Wake(_revision);
         }
 
-        Sender.Tell(new ProgressAt(query.Token, _revision));
+        return stream.Awaited == 0;
     }
 
-    private void Advance(long revision)
+    private void Expire()
     {
-        _revision = revision;
-        foreach (var (stream, token) in _deferredProgress)
+        _isTimerSet = false;
+        _cache.Expire();
+        SetTimer();
+    }
+
+    private void SetTimer()
+    {
+        if (!_isTimerSet && !_cache.IsEmpty)
         {
-            stream.Tell(new ProgressAt(token, revision));
+            _isTimerSet = true;
+            Timers.StartSingleTimer(ExpireCache.Instance, ExpireCache.Instance, CacheInterval);
         }
-
-        _deferredProgress.Clear();
-    }
-
-    /// <summary>A subscribed watcher, identified by the join ID that its stream assigned.</summary>
-    private sealed class Joined(long number, Stream stream, Range range)
-    {
-        public long Number { get; } = number;
-
-        public Stream Stream { get; } = stream;
-
-        public Range Range { get; } = range;
-    }
-
-    /// <summary>A watched range, with its subscribers and its events from the batch being dispatched.</summary>
-    private sealed class Range(WatchRange keys)
-    {
-        public WatchRange Keys { get; } = keys;
-
-        public HashSet<Joined> Joined { get; } = [];
-
-        public ImmutableArray<WatchEvent>.Builder Events { get; } = ImmutableArray.CreateBuilder<WatchEvent>(initialCapacity: 0);
-    }
-
-    /// <summary>A stream, with its subscribed watchers and its events from the batch being dispatched.</summary>
-    private sealed class Stream(IActorRef actor)
-    {
-        public IActorRef Actor { get; } = actor;
-
-        /// <summary>Null unless the stream is a child of the hub.</summary>
-        public IWatchSink? Sink { get; set; }
-
-        public Dictionary<long, Joined> Joined { get; } = [];
-
-        public ImmutableArray<RangeEvents>.Builder Events { get; } = ImmutableArray.CreateBuilder<RangeEvents>(initialCapacity: 0);
     }
 }

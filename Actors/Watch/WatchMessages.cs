@@ -6,8 +6,14 @@ using Akka.Actor;
 
 namespace ActorEtcd.Watch;
 
-/// <summary>Apply actor to hub: a batch was published. Events are in revision order and complete per revision.</summary>
-internal sealed record EventsApplied(StoreView View, ImmutableArray<WatchEvent> Events) : INodeMessage;
+/// <summary>Apply actor to hub: a batch was published. It has changes, in whole revisions.</summary>
+internal sealed record EventsApplied(StoreView View, ImmutableArray<StoreChange> Changes) : INodeMessage
+{
+    /// <summary>Counts the batch at <see cref="Bytes"/>, until the hub removes it.</summary>
+    public HubBacklog? Backlog { get; init; }
+
+    public long Bytes { get; init; }
+}
 
 /// <summary>Apply actor to hub: a snapshot from the leader replaced the store. Missed events must be read from its history.</summary>
 internal sealed record StoreReplaced(StoreView View) : INodeMessage;
@@ -27,54 +33,34 @@ internal sealed record OpenWatchStream(IWatchSink Sink, Pending<IActorRef> Reply
 /// <summary>API layer to stream: cancels a watcher.</summary>
 internal sealed record CancelWatch(long WatchId) : INodeMessage;
 
-/// <summary>API layer to stream: requests a stream-wide progress notification, which is sent once every watcher is live.</summary>
+/// <summary>API layer to stream: requests a stream-wide progress notification, which is sent once no watcher is behind.</summary>
 internal sealed record RequestProgress : INodeMessage
 {
     public static readonly RequestProgress Instance = new();
 }
 
-/// <summary>Stream to hub: subscribes to live events in a range. The stream never reuses a join ID.</summary>
-internal sealed record JoinLive(long Join, WatchRange Range) : INodeMessage;
+/// <summary>Stream to hub: marks the watcher for all its events.</summary>
+internal sealed record AddWatcher(Watcher Watcher, MarkedWatchers Marks) : INodeMessage;
 
-/// <summary>Hub to stream: all events after <paramref name="Revision"/> will be delivered live; earlier ones are in the store.</summary>
-internal sealed record JoinedLive(long Join, long Revision) : INodeMessage;
+/// <summary>Stream to hub: the watcher has ended.</summary>
+internal sealed record RemoveWatcher(Watcher Watcher) : INodeMessage;
 
-/// <summary>Stream to hub: cancels one subscription.</summary>
-internal sealed record LeaveLive(long Join) : INodeMessage;
+/// <summary>Stream to hub: asks to be woken with a position at or beyond a revision that the store has.</summary>
+internal sealed record AwaitRevision(long Revision) : INodeMessage;
 
-/// <summary>Stream to hub: cancels all of the stream's subscriptions. The reply is <see cref="LeftLive"/>.</summary>
-internal sealed record PauseLive : INodeMessage
+/// <summary>Hub to itself: drops old events from the cache.</summary>
+internal sealed record ExpireCache : INodeMessage
 {
-    public static readonly PauseLive Instance = new();
+    public static readonly ExpireCache Instance = new();
 }
 
-/// <summary>
-/// Hub to stream: all subscriptions are cancelled, and every event through the revision was sent. If the stream did not request this,
-/// the store was replaced and its watchers must catch up and rejoin.
-/// </summary>
-internal sealed record LeftLive(long Revision, bool IsRequested) : INodeMessage;
-
-/// <summary>Hub to stream: the events of its ranges in one published batch.</summary>
-internal sealed record LiveEvents(StoreView View, ImmutableArray<RangeEvents> Ranges) : INodeMessage;
-
-/// <summary>The events for one join ID, in revision order and complete per revision.</summary>
-internal readonly record struct RangeEvents(long Join, ImmutableArray<WatchEvent> Events);
-
-/// <summary>
-/// Stream to hub: requests the last dispatched revision. If that is below <paramref name="AtLeast"/>, the reply follows the next batch.
-/// </summary>
-internal sealed record ProgressQuery(long Token, long AtLeast = 0) : INodeMessage;
-
-/// <summary>Hub to stream: every event up to the revision was sent before this message.</summary>
-internal sealed record ProgressAt(long Token, long Revision) : INodeMessage;
-
-/// <summary>Stream to itself: read the next slice of history.</summary>
-internal sealed record ReadNextSlice : INodeMessage
+/// <summary>To a stream, from its <see cref="MarkedWatchers"/>: there are marks to take, or turns to give.</summary>
+internal sealed record Wake : INodeMessage
 {
-    public static readonly ReadNextSlice Instance = new();
+    public static readonly Wake Instance = new();
 }
 
-/// <summary>Stream to itself: retry a read that hit a corrupt record, which may have been repaired.</summary>
+/// <summary>Stream to itself: retry a read that hit a corrupt record, which may have been repaired, or found no index.</summary>
 internal sealed record ReadAgain(Watcher Watcher) : INodeMessage;
 
 /// <summary>Stream to itself: send periodic progress notifications to idle watchers that requested them.</summary>
@@ -105,6 +91,10 @@ internal sealed record CreateWatch(WatchRange Range) : INodeMessage
 
     /// <summary>The watcher is cancelled when this ends; null for the member's own watchers.</summary>
     public AccessGrant? Grant { get; init; }
+
+    public bool Filters(bool isDelete) => isDelete ? NoDelete : NoPut;
+
+    public bool Matches(StoreRecord record) => Range.Contains(record.Key) && !Filters(record.IsTombstone);
 }
 
 /// <summary>Sink to stream: the sink has capacity again.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
@@ -63,7 +62,7 @@ internal sealed class BackendStore(
     }).AsTask();
 
     /// <inheritdoc cref="IEtcdBackend.WatchAsync"/>
-    public async IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(
+    public async IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
         WatchRange range, long fromRevision, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         telemetry.AddWatches(1);
@@ -77,7 +76,7 @@ internal sealed class BackendStore(
                     throw new EtcdException(EtcdError.Compacted, "the test has cancelled this watch");
                 }
 
-                telemetry.AddEvents(changes.Length);
+                telemetry.AddEvents(changes.Count);
                 yield return changes;
             }
         }

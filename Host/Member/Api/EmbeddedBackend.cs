@@ -159,7 +159,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         return await result.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public async IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(
+    public async IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
         WatchRange range, long fromRevision, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         EtcdNode? node = null;
@@ -202,7 +202,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
                 if (!update.Events.IsEmpty)
                 {
                     yield return update.Events;
-                    from = update.Events[^1].Revision + 1;
+                    from = update.Events.LastRevision + 1;
                 }
                 else if (!update.Created)
                 {

@@ -14,7 +14,7 @@ namespace ActorEtcd.Host.Member.Api;
 // Each watch has a stream of its own, so that a slow reader pauses only its own watch.
 internal sealed partial class RemoteBackend
 {
-    public async IAsyncEnumerable<ImmutableArray<WatchEvent>> WatchAsync(
+    public async IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
         WatchRange range, long fromRevision, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var request = KvMapping.WatchOf(range, fromRevision);

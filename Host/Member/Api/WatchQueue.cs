@@ -10,26 +10,26 @@ namespace ActorEtcd.Host.Member.Api;
 /// A bounded queue between a watcher and its reader. The watcher pauses above the high-water mark and resumes below the low-water mark.
 /// Disposing it cancels the watcher.
 /// </summary>
-internal sealed class WatchQueue(WatchLoans loans) : IWatchSink, IWatchMemory, IDisposable
+internal sealed class WatchQueue : IWatchSink, IDisposable
 {
     private const long HighBytes = 4 * 1024 * 1024;
     private const long LowBytes = 1024 * 1024;
 
-    private readonly Channel<(WatchUpdate Update, long Loan)> _updates
-        = Channel.CreateUnbounded<(WatchUpdate, long)>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<WatchUpdate> _updates
+        = Channel.CreateUnbounded<WatchUpdate>();
 
     private IActorRef _stream = ActorRefs.Nobody;
     private ViewSource? _views;
     private long _bytes;
     private int _isFull;
 
-    /// <summary>The loan of the update that the reader has. Only the reader uses it.</summary>
-    private long _readLoan;
+    /// <summary>The events that the reader has.</summary>
+    private EventList? _reading;
 
     /// <returns>Null if the node has stopped.</returns>
     public static async Task<WatchQueue?> OpenAsync(EtcdNode node, CreateWatch watch)
     {
-        var queue = new WatchQueue(new WatchLoans(node.MemoryQuota.Spare, TimeProvider.System));
+        var queue = new WatchQueue();
         try
         {
             queue._stream = await node.OpenWatchStreamAsync(queue).ConfigureAwait(false);
@@ -51,18 +51,17 @@ internal sealed class WatchQueue(WatchLoans loans) : IWatchSink, IWatchMemory, I
     }
 
     /// <summary>The next update; null if the node has stopped or the stream's actor has failed.</summary>
+    /// <remarks>The events of the update before must not be read any more.</remarks>
     public async ValueTask<WatchUpdate?> NextAsync(CancellationToken cancellationToken)
     {
-        loans.Repay(_readLoan);
-        _readLoan = 0;
+        _reading?.Dispose();
         if (!await _updates.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false)
-            || !_updates.Reader.TryRead(out var next))
+            || !_updates.Reader.TryRead(out var update))
         {
             return null;
         }
 
-        var update = next.Update;
-        _readLoan = next.Loan;
+        _reading = update.Events;
         if (Interlocked.Add(ref _bytes, -update.Size) <= LowBytes && Interlocked.Exchange(ref _isFull, 0) == 1)
         {
             _stream.Tell(SinkDrained.Instance);
@@ -71,26 +70,15 @@ internal sealed class WatchQueue(WatchLoans loans) : IWatchSink, IWatchMemory, I
         return update;
     }
 
-    public bool TryReserve(int events)
-    {
-        var isGranted = loans.TryReserve(events);
-        if (!isGranted && loans.IsStarved)
-        {
-            const string Reason = "other watches keep the memory that the next revision needs; "
-                + "read the keys again, and watch from a later revision";
-            Write(new WatchUpdate(WatchUpdate.NoWatchId, HeaderRevision: 0) { Canceled = true, CancelReason = Reason });
-            Complete();
-        }
-
-        return isGranted;
-    }
-
-    public void Reserve(int events) => loans.Reserve(events);
-
     public bool Write(WatchUpdate update)
     {
         var held = Interlocked.Add(ref _bytes, update.Size);
-        _updates.Writer.TryWrite((update, loans.Hold()));
+        if (!_updates.Writer.TryWrite(update))
+        {
+            update.Events.Dispose();
+            return false;
+        }
+
         if (held <= HighBytes)
         {
             return true;
@@ -108,7 +96,11 @@ internal sealed class WatchQueue(WatchLoans loans) : IWatchSink, IWatchMemory, I
         _views?.HistoryShrank -= RequestProgress;
         _stream.Tell(PoisonPill.Instance);
         Complete();
-        loans.Close();
+        _reading?.Dispose();
+        while (_updates.Reader.TryRead(out var unread))
+        {
+            unread.Events.Dispose();
+        }
     }
 
     private void RequestProgress() => _stream.Tell(Watch.RequestProgress.Instance, ActorRefs.NoSender);

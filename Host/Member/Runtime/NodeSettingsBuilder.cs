@@ -117,12 +117,14 @@ internal static class NodeSettingsBuilder
             Apply = settings.Apply with
             {
                 CheckpointBytes = checkpointBytes,
+                WatchBacklogBytes = Of(MemoryPlan.WatchEvents),
                 StateSegmentBytes = (int)Fit(MemoryPlan.OpenSegment, settings.Apply.StateSegmentBytes),
             },
             Store = settings.Store with
             {
                 SegmentCapacity = (int)Fit(MemoryPlan.OpenSegment, settings.Store.SegmentCapacity),
             },
+            Watch = settings.Watch with { CacheBytes = Of(MemoryPlan.WatchEvents) },
             TxnReadKeysMax = MemoryPlan.TxnReadKeysMax(heapBytes),
             HeapBytes = heapBytes,
             MemoryQuotaBytes = (MemoryPlan.Store with { Numerator = settings.Store.MemoryQuotaPercent }).Of(heapBytes),

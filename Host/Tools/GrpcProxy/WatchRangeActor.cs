@@ -237,7 +237,8 @@ internal sealed class WatchRangeActor : UntypedActor
 
         if (wanted.Count > 0 && !Post(watcher, response.Header, wanted))
         {
-            // The watcher rejoins once its outbox has drained.
+            // The watcher rejoins once its outbox has drained. A compaction below its own event must not cancel it.
+            watcher.Next = wanted[0].Kv.ModRevision;
             Withdraw(watcher);
             return;
         }

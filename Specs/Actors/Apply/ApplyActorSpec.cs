@@ -56,7 +56,7 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
         var outcomes = _listener.ExpectMsg<BatchApplied>();
         Assert.Equal((2L, 2), (outcomes.AppliedIndex, outcomes.Outcomes.Length));
         var events = _listener.ExpectMsg<EventsApplied>();
-        Assert.Equal("a", Assert.Single(events.Events).Key.ToString());
+        Assert.Equal("a", Assert.Single(events.Changes).Key.ToString());
         Assert.Equal(new AppliedTo(2), _raft.ExpectMsg<AppliedTo>());
     }
 
@@ -70,7 +70,7 @@ public sealed class ApplyActorSpec : LongTimeoutTestKit
 
         EventsApplied[] parts = [.. Enumerable.Range(0, 4).Select(
             _ => (EventsApplied)_listener.FishForMessage(static message => message is EventsApplied))];
-        Assert.All(parts, static part => Assert.Equal(Keys, part.Events.Length));
+        Assert.All(parts, static part => Assert.Equal(Keys, part.Changes.Length));
         Assert.Equal(parts[2].View.IndexBytes, parts[3].View.IndexBytes);
     }
 

@@ -186,7 +186,7 @@ public sealed class SteppedKeyQueueSpec
         public OpResult Apply(params RaftCommand[] commands)
         {
             var batch = _applied.Apply(commands);
-            _history.AddRange(WatchEvents.OfBatch(batch.Changes, static () => long.MaxValue)!.Value);
+            _history.AddRange(WatchEvents.ByKey(batch.Changes).Select(WatchEvents.Of));
             return batch.Outcomes[^1].Result!;
         }
 

@@ -122,18 +122,17 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
     [Fact]
     public void Watcher_gets_the_intact_events_and_after_the_repair_the_rest_once()
     {
-        var hub = CreateTestProbe();
         var sink = new RecordingSink();
-        var stream = Sys.ActorOf(WatchStreamActor.Props(hub, _views, new WatchSettings(TimeSpan.FromMinutes(10), 1 << 20), sink));
+        var (_, stream) = StartWatching(sink);
         stream.Tell(new CreateWatch(new WatchRange(Bytes.FromUtf8("key/"), Bytes.FromUtf8("key0"))) { StartRevision = 2 });
         _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
         Pass(stream, RepairRetryBudget.Interval);
         _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
-        hub.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        Assert.InRange(sink.Updates.Sum(static update => update.Events.Count), 1, Keys - 1);
 
         _storage.Heal();
         Pass(stream, RepairRetryBudget.Interval);
-        hub.ExpectMsg<JoinLive>(WaitTimeout);
+        sink.WaitUntil(static updates => updates.Sum(static update => update.Events.Count) >= Keys, "all events");
         var revisions = sink.Updates.SelectMany(static update => update.Events).Select(static e => e.Revision);
         Assert.Equal(Enumerable.Range(2, Keys).Select(static revision => (long)revision), revisions);
     }
@@ -141,13 +140,11 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
     [Fact]
     public void Watcher_gets_the_previous_value_when_the_record_is_repaired()
     {
-        var hub = CreateTestProbe();
         var sink = new RecordingSink();
-        var stream = Sys.ActorOf(WatchStreamActor.Props(hub, _views, new WatchSettings(TimeSpan.FromMinutes(10), 1 << 20), sink));
+        var (hub, stream) = StartWatching(sink);
         var keys = new WatchRange(Bytes.FromUtf8("key/"), Bytes.FromUtf8("key0"));
         stream.Tell(new CreateWatch(keys) { PrevKv = true });
-        var join = hub.ExpectMsg<JoinLive>(WaitTimeout);
-        stream.Tell(new JoinedLive(join.Join, _views.Current.Revision), hub);
+        sink.WaitFor(static update => update.Created, "the watcher");
 
         for (var key = 0; key < Keys; key++)
         {
@@ -156,13 +153,12 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
 
         var batch = _applier.Publish(_index, AppliedStore.Term);
         _views.Current = batch.View;
-        stream.Tell(new LiveEvents(batch.View, [new RangeEvents(join.Join, [.. batch.Changes.Select(WatchEvents.Of)])]), hub);
+        hub.Tell(new EventsApplied(batch.View, batch.Changes));
         _scrub.ExpectMsg<VerifySegment>(WaitTimeout);
-        hub.ExpectMsg<LeaveLive>(WaitTimeout);
 
         _storage.Heal();
         Pass(stream, RepairRetryBudget.Interval);
-        hub.ExpectMsg<JoinLive>(WaitTimeout);
+        sink.WaitUntil(static updates => updates.Sum(static update => update.Events.Count) >= Keys, "all events");
         var events = sink.Updates.SelectMany(static update => update.Events).ToArray();
         Assert.Equal(Enumerable.Range(Keys + 2, Keys).Select(static revision => (long)revision), events.Select(static e => e.Revision));
         Assert.All(events, static e => Assert.True(KeyValue.Parse(e.PrevKv.Span).Value.SequenceEqual("old"u8)));
@@ -198,6 +194,13 @@ public sealed class CorruptedRecordActorsSpec : LongTimeoutTestKit
     // Requesting the previous value forces a read of the previous record.
     private static PutRequest Put(int key, string value, bool prevKv = true) =>
         new(Bytes.FromUtf8($"key/{key:d3}"), Bytes.FromUtf8(value), LeaseId.None, prevKv);
+
+    private (IActorRef Hub, IActorRef Stream) StartWatching(RecordingSink sink)
+    {
+        var settings = new WatchSettings(TimeSpan.FromMinutes(10), 1 << 20);
+        var hub = Sys.ActorOf(WatchHubActor.Props(_views, settings));
+        return (hub, Sys.ActorOf(WatchStreamActor.Props(hub, _views, settings, sink)));
+    }
 
     private LogEntry Entry(RaftCommand command)
         => new(++_index, AppliedStore.Term, EntryKind.Command, CommandCodec.Encode((ulong)_index, command));

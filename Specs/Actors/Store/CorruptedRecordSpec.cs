@@ -81,8 +81,8 @@ public sealed class CorruptedRecordSpec(ITestOutputHelper output)
         Assert.Equal(before, Texts(store.Range(Everything).Kvs));
 
         store.Txn(txn);
-        var events = ActorEtcd.Watch.WatchEvents.OfBatch(store.Publish(2, 1).Changes, static () => long.MaxValue);
-        Assert.Equal(keys, events!.Value.Select(static deleted => deleted.Key.ToString()));
+        var events = ActorEtcd.Watch.WatchEvents.ByKey(store.Publish(2, 1).Changes);
+        Assert.Equal(keys, events.Select(static deleted => deleted.Key.ToString()));
         Assert.Equal(0, store.View.KeyCount);
     }
 

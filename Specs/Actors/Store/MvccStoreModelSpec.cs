@@ -131,7 +131,7 @@ public class MvccStoreModelSpec
             // Steps may have taken out what is compacted before it was published, which the apply actor never does.
             ImmutableArray<WatchEvent> events =
                 [.. changes.Where(change => change.Revision.Main > view.CompactRevision).Select(WatchEvents.Of)];
-            foreach (var happened in WatchEvents.WithPrevKv(view, events))
+            foreach (var happened in events.Select(one => WatchEvents.WithPrevKv(view, one)))
             {
                 var previous = _model.At(happened.Key, happened.Revision - 1);
                 var isCreated = !happened.IsDelete && KeyValue.Parse(happened.Kv.Span).CreateRevision == happened.Revision;

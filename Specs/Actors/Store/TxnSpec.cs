@@ -39,7 +39,8 @@ public class TxnSpec
         Txn(Put("a", "1", apply: false), Put("b", "1", apply: false), new DeleteRangeRequest(Bytes.FromUtf8("a"), new byte[1]));
 
         var (view, changes) = _store.Publish(1, 1);
-        var deletions = WatchEvents.WithPrevKv(view, [.. changes.Where(change => change.IsTombstone).Select(WatchEvents.Of)]);
+        var deletions = changes.Where(change => change.IsTombstone)
+            .Select(change => WatchEvents.WithPrevKv(view, WatchEvents.Of(change))).ToArray();
         Assert.Equal("old", Encoding.UTF8.GetString(KeyValue.Parse(deletions[0].PrevKv.Span).Value));
         Assert.True(deletions[1].PrevKv.IsEmpty);
     }

@@ -23,6 +23,11 @@ internal sealed class RecordingSink : IWatchSink
         }
     }
 
+    /// <summary>The updates as the stream wrote them, without reading their events. For the stream's thread.</summary>
+    public List<WatchUpdate> Written { get; } = [];
+
+    public bool IsShort { get; set; }
+
     public bool IsFull
     {
         set
@@ -34,11 +39,14 @@ internal sealed class RecordingSink : IWatchSink
         }
     }
 
+    public bool HasRoom(long bytes) => !IsShort;
+
     public bool Write(WatchUpdate update)
     {
         lock (_gate)
         {
-            _updates.Add(update);
+            Written.Add(update);
+            _updates.AddRange(update.FragmentBytes > 0 ? update.Fragments() : [update]);
             Monitor.PulseAll(_gate);
             return !_isFull;
         }

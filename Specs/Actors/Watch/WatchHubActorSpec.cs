@@ -87,7 +87,7 @@ public sealed class WatchHubActorSpec() : WatchSpecBase(Quiet)
         var sink = new RecordingSink();
         Open(sink).Tell(Watch("a", start: 3) with { PrevKv = true });
 
-        sink.WaitUntil(updates => updates.Sum(u => u.Events.Length) == 2, "two events");
+        sink.WaitUntil(updates => updates.Sum(u => u.Events.Count) == 2, "two events");
 
         var events = sink.Updates.SelectMany(u => u.Events).ToArray();
         Assert.Equal([3, 4], events.Select(e => e.Revision));
@@ -106,10 +106,10 @@ public sealed class WatchHubActorSpec() : WatchSpecBase(Quiet)
         sink.WaitFor(u => u.WatchId == WatchUpdate.NoWatchId, "both watchers live");
         Put("loud", "1");
         Put("loud", "2");
-        sink.WaitUntil(updates => updates.Sum(u => u.Events.Length) == 2, "two loud events");
+        sink.WaitUntil(updates => updates.Sum(u => u.Events.Count) == 2, "two loud events");
         sink.IsFull = true;
         Put("loud", "3");
-        sink.WaitUntil(updates => updates.Sum(u => u.Events.Length) == 3, "the event that fills the sink");
+        sink.WaitUntil(updates => updates.Sum(u => u.Events.Count) == 3, "the event that fills the sink");
         Apply(new CompactionRequest(Revision));
         sink.IsFull = false;
         stream.Tell(SinkDrained.Instance);
@@ -132,7 +132,7 @@ public sealed class WatchHubActorSpec() : WatchSpecBase(Quiet)
         ReplaceStore(AppliedStore.Put("a", "missed"), AppliedStore.Put("b", "not watched"));
         Put("a", "live again");
 
-        sink.WaitUntil(updates => updates.Sum(u => u.Events.Length) == 2, "both events");
+        sink.WaitUntil(updates => updates.Sum(u => u.Events.Count) == 2, "both events");
 
         Assert.Equal([2, 4], sink.Updates.SelectMany(u => u.Events).Select(e => e.Revision));
     }

@@ -22,10 +22,11 @@ public sealed class WatchHubResponseSpec() : WatchSpecBase(Quiet)
     {
         var settings = new WatchSettings(ProgressInterval, FragmentBytes);
         var hub = ActorOfAsTestActorRef<WatchHubActor>(WatchHubActor.Props(Views, settings));
+        var marks = new MarkedWatchers(ActorRefs.Nobody);
         for (var watcher = 0; watcher < watchers; watcher++)
         {
-            hub.Receive(new JoinLive(watcher, Watch("a", $"b{watcher % ranges}").Range), TestActor);
-            ExpectMsg<JoinedLive>();
+            var watch = Watch("a", $"b{watcher % ranges}", start: 2);
+            hub.Receive(new AddWatcher(new Watcher(watch, watcher + 1), marks), TestActor);
         }
 
         Assert.Equal(waits, Enumerable.Range(0, Attempts).Any(_ => RespondsAfterTurnOf(hub)));
@@ -34,15 +35,14 @@ public sealed class WatchHubResponseSpec() : WatchSpecBase(Quiet)
     private bool RespondsAfterTurnOf(TestActorRef<WatchHubActor> hub)
     {
         var batch = Applied.Apply(AppliedStore.Put("a", "v"));
-        var events = WatchEvents.OfBatch(batch.Changes, static () => long.MaxValue)!.Value;
         var (thread, hasRespondedHere) = (Thread.CurrentThread, false);
 
         InlineExecutor.Open(isBrief: true);
-        InlineExecutor.Execute(new Step(() => hub.Receive(new EventsApplied(batch.View, events), ActorRefs.NoSender)));
+        var applied = new EventsApplied(batch.View, batch.Changes);
+        InlineExecutor.Execute(new Step(() => hub.Receive(applied, ActorRefs.NoSender)));
         InlineExecutor.Complete(new Step(() => hasRespondedHere = Thread.CurrentThread == thread));
         InlineExecutor.Run();
 
-        ExpectMsg<LiveEvents>();
         return hasRespondedHere;
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorEtcd.Apply;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Messages;
@@ -27,7 +26,10 @@ public abstract class WatchSpecBase : LongTimeoutTestKit
     {
         Applied = new AppliedStore();
         Views = new ViewSource(Applied.Store.View);
-        Hub = Sys.ActorOf(WatchHubActor.Props(Views, new WatchSettings(ProgressInterval, FragmentBytes)), "watch");
+
+        // So small that watchers change between the cache and the store all the time.
+        var settings = new WatchSettings(ProgressInterval, FragmentBytes) { CacheBytes = 4000 };
+        Hub = Sys.ActorOf(WatchHubActor.Props(Views, settings), "watch");
     }
 
     private protected AppliedStore Applied { get; set; }
@@ -77,18 +79,14 @@ public abstract class WatchSpecBase : LongTimeoutTestKit
 
     private void Announce(AppliedBatch batch)
     {
-        var events = Remember(batch);
+        Remember(batch);
         Views.Current = batch.View;
-        if (!events.IsEmpty)
+        if (!batch.Changes.IsEmpty)
         {
-            Hub.Tell(new EventsApplied(batch.View, events));
+            Hub.Tell(new EventsApplied(batch.View, batch.Changes));
         }
     }
 
-    private ImmutableArray<WatchEvent> Remember(AppliedBatch batch)
-    {
-        var events = WatchEvents.OfBatch(batch.Changes, static () => long.MaxValue)!.Value;
-        _history.AddRange(WatchEvents.WithPrevKv(batch.View, events));
-        return events;
-    }
+    private void Remember(AppliedBatch batch) => _history.AddRange(
+        WatchEvents.ByKey(batch.Changes).Select(change => WatchEvents.WithPrevKv(batch.View, WatchEvents.Of(change))));
 }

@@ -1,42 +1,33 @@
+using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Watch;
 
-/// <summary>Start revisions and progress. The spec plays the hub, so that it decides the order of all messages.</summary>
-public sealed class WatchStartSpec : WatchSpecBase
+/// <summary>Start revisions and progress.</summary>
+public sealed class WatchStartSpec : SteppedWatchSpecBase
 {
-    private readonly RecordingSink _sink = new();
-    private readonly IActorRef _stream;
-
-    public WatchStartSpec()
-        : base(Quiet)
-    {
-        _stream = Sys.ActorOf(WatchStreamActor.Props(TestActor, Views, new WatchSettings(ProgressInterval, FragmentBytes), _sink));
-    }
-
     [Fact]
     public void Negative_start_revision_is_rejected_without_using_a_watch_id()
     {
-        _stream.Tell(Watch("a", start: -1));
-        Create(Watch("a"));
+        Stream.Tell(Watch("a", start: -1));
+        Stream.Tell(Watch("a"));
 
-        var rejection = _sink.Updates[0];
+        var rejection = Sink.Updates[0];
         Assert.Equal((WatchUpdate.NoWatchId, Revision, true, true), (rejection.WatchId, rejection.HeaderRevision, rejection.Created, rejection.Canceled));
         Assert.Equal("etcdserver: mvcc: required revision has been compacted", rejection.CancelReason);
-        Assert.Equal(0, _sink.Updates[1].WatchId);
+        Assert.Equal(0, Sink.Updates[1].WatchId);
     }
 
     [Fact]
     public void Periodic_progress_begins_at_the_start_revision()
     {
-        Create(Watch("a", start: 3) with { ProgressNotify = true });
-        Create(Watch("a") with { ProgressNotify = true });
+        Stream.Tell(Watch("a", start: 3) with { ProgressNotify = true });
+        Stream.Tell(Watch("a") with { ProgressNotify = true });
         for (var i = 0; i < 3; i++)
         {
-            _stream.Tell(NotifyProgress.Instance);
-            Report(Revision);
+            Stream.Tell(NotifyProgress.Instance);
             Put("b");
         }
 
@@ -46,13 +37,11 @@ public sealed class WatchStartSpec : WatchSpecBase
     [Fact]
     public void Requested_progress_begins_at_the_highest_start_revision_of_the_stream()
     {
-        Create(Watch("a"));
-        Create(Watch("a", start: 3));
+        Stream.Tell(Watch("a"));
+        Stream.Tell(Watch("a", start: 3));
         for (var i = 0; i < 3; i++)
         {
-            _stream.Tell(RequestProgress.Instance);
-            Report(Revision);
-            Progress();
+            Stream.Tell(RequestProgress.Instance);
             Put("b");
         }
 
@@ -62,51 +51,53 @@ public sealed class WatchStartSpec : WatchSpecBase
     [Fact]
     public void Requested_progress_resumes_when_the_watcher_of_the_future_is_cancelled()
     {
-        Create(Watch("a"));
-        Create(Watch("a", start: 100));
-        _stream.Tell(new CancelWatch(1));
-        ExpectMsg<LeaveLive>();
-        _stream.Tell(RequestProgress.Instance);
-        Report(Revision);
+        Stream.Tell(Watch("a"));
+        Stream.Tell(Watch("a", start: 100));
+        Stream.Tell(new CancelWatch(1));
+        Stream.Tell(RequestProgress.Instance);
 
         Assert.Equal([(WatchUpdate.NoWatchId, 1)], Progress());
     }
 
     [Fact]
-    public void Requested_progress_waits_for_a_hub_that_is_behind_the_start_revision()
+    public void Requested_progress_waits_for_a_hub_that_is_behind_the_store()
     {
-        Put("b");
-        Create(Watch("a", start: 2));
-        _stream.Tell(RequestProgress.Instance);
-        Report(1);
-        Report(2);
+        Stream.Tell(Watch("a"));
+        var late = Publish(AppliedStore.Put("b", ""));
+        Stream.Tell(RequestProgress.Instance);
+        Assert.Empty(Progress());
+        Hub.Tell(late);
 
         Assert.Equal([(WatchUpdate.NoWatchId, 2)], Progress());
     }
 
     [Fact]
-    public void Hub_defers_a_query_for_a_later_revision_until_the_next_batch()
+    public void Progress_that_is_due_in_a_pause_comes_behind_the_events()
     {
-        Hub.Tell(new ProgressQuery(Token: 1, AtLeast: 2), TestActor);
-        Hub.Tell(new ProgressQuery(Token: 2), TestActor);
-        ExpectMsg(new ProgressAt(Token: 2, Revision: 1));
+        Stream.Tell(Watch("a") with { ProgressNotify = true });
+        Pause();
+        Put("a", times: 3);
+        Stream.Tell(RequestProgress.Instance);
+        Stream.Tell(NotifyProgress.Instance);
+        Resume();
+
+        Assert.Equal([(WatchUpdate.NoWatchId, 4)], Progress());
+        Assert.Equal(3, Sink.Updates[^2].Events.Count);
+    }
+
+    [Fact]
+    public void Progress_waits_for_a_watcher_that_the_hub_has_not_heard_of()
+    {
+        var (slowHub, sink) = (CreateTestProbe(), new RecordingSink());
+        var stream = ActorOfAsTestActorRef<WatchStreamActor>(WatchStreamActor.Props(slowHub, Views, Settings, sink));
         Put("a");
-        ExpectMsg(new ProgressAt(Token: 1, Revision: 2));
-    }
+        stream.Tell(Watch("b"));
+        Hub.Tell(slowHub.ExpectMsg<AddWatcher>(), stream);
+        stream.Tell(Watch("a", start: 2));
+        stream.Tell(RequestProgress.Instance);
+        Hub.Tell(slowHub.ExpectMsg<AddWatcher>(), stream);
 
-    private void Create(CreateWatch watch)
-    {
-        _stream.Tell(watch);
-        _stream.Tell(new JoinedLive(ExpectMsg<JoinLive>().Join, Revision));
-    }
-
-    private void Report(long revision) => _stream.Tell(new ProgressAt(ExpectMsg<ProgressQuery>().Token, revision));
-
-    /// <summary>The notifications so far, once the stream has handled all earlier messages.</summary>
-    private (long WatchId, long Revision)[] Progress()
-    {
-        _stream.Tell(NotifyProgress.Instance);
-        ExpectMsg<ProgressQuery>();
-        return [.. _sink.Updates.Where(static u => !u.Created && !u.Canceled).Select(static u => (u.WatchId, u.HeaderRevision))];
+        sink.WaitUntil(static updates => updates.Count == 4, "the event and the progress");
+        Assert.Equal([0, 0, 1, 0], sink.Updates.Select(static update => update.Events.Count));
     }
 }

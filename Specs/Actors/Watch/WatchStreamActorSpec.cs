@@ -116,7 +116,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
         Put("a");
         Apply(AppliedStore.Delete("a"));
 
-        _sink.WaitUntil(updates => updates.Sum(u => u.Events.Length) == 2, "one event each");
+        _sink.WaitUntil(updates => updates.Sum(u => u.Events.Count) == 2, "one event each");
 
         Assert.True(Assert.Single(EventsOf(1)).IsDelete);
         Assert.False(Assert.Single(EventsOf(2)).IsDelete);
@@ -130,11 +130,11 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
         var puts = Enumerable.Range(0, 9).Select(i => (RequestOp)AppliedStore.Put($"a{i}", new string('v', 50)));
         Apply(new TxnRequest([], [.. puts], []));
 
-        _sink.WaitUntil(updates => updates.Sum(u => u.Events.Length) == 9, "nine events");
+        _sink.WaitUntil(updates => updates.Sum(u => u.Events.Count) == 9, "nine events");
 
         var responses = _sink.Updates.Where(u => !u.Events.IsEmpty).ToArray();
         Assert.True(responses.Length > 1, $"{responses.Length} responses");
-        Assert.All(responses, u => Assert.True(u.Events.Sum(u.SizeOf) <= FragmentBytes));
+        Assert.All(responses, u => Assert.True(u.Events.EncodedBytes <= FragmentBytes));
         Assert.All(responses[..^1], u => Assert.True(u.Fragment));
         Assert.False(responses[^1].Fragment);
     }
@@ -148,7 +148,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
 
         var response = _sink.WaitFor(u => !u.Events.IsEmpty, "the events");
 
-        Assert.Equal((2, false), (response.Events.Length, response.Fragment));
+        Assert.Equal((2, false), (response.Events.Count, response.Fragment));
     }
 
     [Fact]
@@ -208,7 +208,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
 
         var before = _sink.Updates.TakeWhile(u => u.WatchId != WatchUpdate.NoWatchId);
         var isCreated = before.Any(u => u.Created && u.WatchId == 1);
-        Assert.Equal(isCreated ? 1000 : 0, before.Sum(u => u.Events.Length));
+        Assert.Equal(isCreated ? 1000 : 0, before.Sum(u => u.Events.Count));
     }
 
     [Fact]
@@ -247,7 +247,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
     }
 
     [Fact]
-    public void Full_sink_gets_no_more_than_a_few_turns_of_history()
+    public void Full_sink_gets_no_more_than_one_turn_of_history()
     {
         const int ValueBytes = 4096;
         const int Count = 4000;
@@ -268,7 +268,7 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
         ExpectTerminated(stream);
 
         var held = _sink.Updates.Sum(u => u.Size);
-        Assert.True(held <= 3L * WatchSettings.SliceBytes, $"{held} bytes in a full sink, of {(long)Count * ValueBytes}");
+        Assert.True(held <= 2L * WatchStreamActor.ResponseBytes, $"{held} bytes in a full sink, of {(long)Count * ValueBytes}");
     }
 
     [Fact]
@@ -289,13 +289,18 @@ public sealed class WatchStreamActorSpec() : WatchSpecBase(Quiet.WithFallback(Vi
     [Fact]
     public void Stream_that_fails_to_start_ends_its_sink()
     {
-        // The constructor of a stream is the first to use the settings.
-        var hub = Sys.ActorOf(WatchHubActor.Props(Views, settings: null!));
+        ((ExtendedActorSystem)Sys).ActorPipelineResolver.Register(new FailingStart());
 
-        hub.Tell(new OpenWatchStream(_sink, new()));
+        Hub.Tell(new OpenWatchStream(_sink, new()));
 
         _sink.WaitForEnd();
     }
 
     private WatchEvent[] EventsOf(long id) => [.. _sink.Updates.Where(u => u.WatchId == id).SelectMany(u => u.Events)];
+
+    private sealed class FailingStart : ActorProducerPluginBase
+    {
+        public override bool CanBeAppliedTo(Type actorType)
+            => actorType == typeof(WatchStreamActor) ? throw new InsufficientMemoryException() : false;
+    }
 }

@@ -48,7 +48,7 @@ internal sealed class WatchedStream
             var expected = Expected(history, id);
             _sink.WaitUntil(
                 updates => updates.Any(u => u.WatchId == watchId && u.Canceled)
-                    || updates.Where(u => u.WatchId == watchId).Sum(u => u.Events.Length) >= expected.Length,
+                    || updates.Where(u => u.WatchId == watchId).Sum(u => u.Events.Count) >= expected.Length,
                 $"{expected.Length} events of watcher {id} from {_watches[id].StartRevision}, {what}");
         }
 
@@ -91,7 +91,7 @@ internal sealed class WatchedStream
         for (var i = 1; i < updates.Length; i++)
         {
             var isSplit = !updates[i].Events.IsEmpty && !updates[i - 1].Events.IsEmpty && !updates[i - 1].Fragment
-                && updates[i].Events[0].Revision == updates[i - 1].Events[^1].Revision;
+                && updates[i].Events.FirstRevision == updates[i - 1].Events.LastRevision;
             Assert.False(isSplit, $"revision {updates[i].HeaderRevision} in two responses, {what}");
         }
 
@@ -135,7 +135,7 @@ internal sealed class WatchedStream
             {
                 var isOver = before.Any(u => u.WatchId == id && u.Canceled);
                 var due = Expected(history, id).Count(e => e.Revision <= revision);
-                var got = before.Where(u => u.WatchId == id).Sum(u => u.Events.Length);
+                var got = before.Where(u => u.WatchId == id).Sum(u => u.Events.Count);
                 Assert.True(isOver || got >= due, $"progress to {revision} with {got} of {due} events of watcher {id}, {what}");
             }
         }

@@ -10,303 +10,223 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Watch;
 
-/// <summary>A stream with one watcher between a scripted hub and its client: the orders that are hard to meet by chance.</summary>
-public sealed class WatcherSpec : LongTimeoutTestKit
+/// <summary>A watcher's position, in the orders that are hard to meet by chance.</summary>
+public sealed class WatcherSpec : SteppedWatchSpecBase
 {
-    private readonly AppliedStore _applied = new();
-    private readonly WatchSettings _settings = new(TimeSpan.FromMinutes(10), FragmentBytes: 1024);
-    private readonly RecordingSink _sink = new();
-    private readonly ViewSource _views;
-    private readonly TestProbe _hub;
-    private readonly IActorRef _stream;
-
-    public WatcherSpec()
+    [Theory]
+    [InlineData(2, new long[] { 2, 3, 4, 5 })]
+    [InlineData(4, new long[] { 4, 5 })]
+    [InlineData(0, new long[] { 5 })]
+    [InlineData(long.MaxValue, new long[0])]
+    public void Watcher_that_starts_while_the_hub_lags_gets_each_event_once(long start, long[] expected)
     {
-        _views = new ViewSource(_applied.Store.View);
-        _hub = CreateTestProbe();
-        _stream = Sys.ActorOf(WatchStreamActor.Props(_hub, _views, _settings, _sink));
-    }
+        Put("a");
+        var late = Publish(AppliedStore.Put("a", "1"), AppliedStore.Put("a", "2"));
+        Stream.Tell(Watch("a", start: start));
+        Hub.Tell(late);
+        Put("a");
 
-    [Fact]
-    public void Gap_between_history_and_the_live_feed_is_read_from_the_store()
-    {
-        Put(1);
-        var join = Start(from: 2);
-        Put(2);
-        Joined(join);
-        Tell(join, Put(1));
-
-        AssertRevisions(2, 3, 4, 5);
-    }
-
-    [Fact]
-    public void Live_events_below_the_cursor_are_not_sent_twice()
-    {
-        var join = Start(from: 2);
-        var first = Put(1);
-        Joined(join);
-        Tell(join, first);
-        Tell(join, Put(1));
-
-        AssertRevisions(2, 3);
+        Assert.Equal(expected, RevisionsOf(0));
     }
 
     [Fact]
     public void Previous_value_is_sent_although_a_compaction_came_with_the_put()
     {
-        Put(1);
-        var join = Start(from: 3, prevKv: true);
-        var batch = _applied.Apply(AppliedStore.Put("a", "new"), new CompactionRequest(3));
-        _views.Current = batch.View;
-        while (_applied.Store.CompactSlice(10))
-        {
-        }
+        Put("a");
+        Stream.Tell(Watch("a") with { PrevKv = true });
+        var batch = Publish(AppliedStore.Put("a", "new"), AppliedStore.Put("b", ""), new CompactionRequest(4));
+        Compact(4);
+        Hub.Tell(batch);
 
-        Joined(join, 2);
-        _stream.Tell(new LiveEvents(batch.View, [new RangeEvents(join.Join, [WatchEvents.Of(batch.Changes[0])])]), _hub);
-
-        AssertRevisions(3);
-        var delivered = _sink.Updates.Single(static u => !u.Events.IsEmpty).Events[0];
+        var delivered = Assert.Single(Sink.Updates.SelectMany(static update => update.Events));
         Assert.Equal("0", Encoding.UTF8.GetString(KeyValue.Parse(delivered.PrevKv.Span).Value));
     }
 
     [Fact]
-    public void Late_response_to_an_earlier_join_is_skipped()
+    public void Short_pause_loses_nothing_to_a_compaction()
     {
-        var first = Start(from: 2);
+        Stream.Tell(Watch("a"));
         Pause();
-        Left(1);
-        Resume();
-        var second = _hub.ExpectMsg<JoinLive>();
-        Joined(first, 1);
-        Tell(first, Put(1));
-        Joined(second, 2);
-
-        AssertRevisions(2);
-        Assert.NotEqual(first.Join, second.Join);
-    }
-
-    [Fact]
-    public void Too_large_a_gap_sends_the_watcher_back_to_history()
-    {
-        const int Gap = WatchSettings.JoinGapRevisionsMax + 10;
-        var join = Start(from: 2);
-        Put(Gap);
-        Joined(join);
-
-        Assert.Equal(join.Join, _hub.ExpectMsg<LeaveLive>().Join);
-        _hub.ExpectMsg<JoinLive>(again => again.Join > join.Join);
-        AssertRevisions([.. Enumerable.Range(2, Gap).Select(static revision => (long)revision)]);
-    }
-
-    [Fact]
-    public void Pause_before_the_join_response_moves_no_cursor_over_the_gap()
-    {
-        var join = Start(from: 2);
-        Put(3);
-        Pause();
-        Joined(join);
-        Left(_views.Current.Revision);
+        Put("a");
+        Put("b");
+        Put("a", times: 2);
+        Compact(Revision);
+        Assert.Empty(RevisionsOf(0));
         Resume();
 
-        AssertRevisions(2, 3, 4);
+        Assert.Equal([2, 4, 5], RevisionsOf(0));
     }
 
-    [Fact]
-    public void Events_that_crossed_the_pause_come_from_the_store_afterwards()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Long_pause_and_a_compaction_cancel_only_the_watcher_that_lost_an_event(bool isByTime)
     {
-        var join = StartLive();
+        Stream.Tell(Watch("busy"));
+        Stream.Tell(Watch("quiet"));
+        Stream.Tell(Watch("busy") with { NoPut = true });
         Pause();
-        Tell(join, Put(2));
-        Left(_views.Current.Revision);
+        Put("busy", times: isByTime ? 1 : CacheBytes / EventList.EventBytes);
+        Put("other");
+        Put("quiet");
+        Compact(Revision);
+        for (var interval = 0; interval < 2 && isByTime; interval++)
+        {
+            ((TestScheduler)Sys.Scheduler).Advance(WatchHubActor.CacheInterval);
+        }
+
         Resume();
 
-        AssertRevisions(2, 3);
+        Assert.Equal([0], CompactedWatchers());
+        Assert.Equal([Revision], RevisionsOf(1));
     }
 
-    [Fact]
-    public void Resume_before_the_hub_was_heard_from_keeps_what_a_compaction_took_meanwhile_out_of_the_way()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(RangeHistory.KeysMax + 1)]
+    public void Watcher_of_history_pauses_at_its_own_event_however_far_that_is(int keys)
     {
-        Put(3);
-        var join = Start(from: 2);
-        Joined(join, 4);
-        _views.Current = _applied.Apply(AppliedStore.Put("b", "1"), AppliedStore.Put("b", "2"), new CompactionRequest(6)).View;
+        Hub.Tell(Publish([.. Enumerable.Range(0, keys).Select(static key => AppliedStore.Put($"a{key}", ""))]));
+        var start = Revision + 1;
+        Put("other", times: 10 * WatchHistory.SliceRevisions);
+        Put("a0");
         Pause();
-        Resume();
-        Left(6);
-
-        _hub.ExpectMsg<JoinLive>(again => again.Join > join.Join);
-        AssertRevisions(2, 3, 4);
-    }
-
-    [Fact]
-    public void Store_replaced_behind_a_pause_before_the_join_moves_no_cursor_over_the_gap()
-    {
-        var join = Start(from: 2);
-        Put(3);
-        Pause();
-        Joined(join, 4);
-        Left(4, isAsked: false);
-        Left(4);
+        Stream.Tell(Watch("a", "b", start));
+        Compact(Revision);
         Resume();
 
-        AssertRevisions(2, 3, 4);
+        Assert.Equal([Revision], RevisionsOf(0));
     }
 
-    [Fact]
-    public void Store_replaced_before_the_hub_hears_of_a_join_leaves_the_join_in_force()
+    [Theory]
+    [Seeds(10)]
+    public void Watcher_that_was_current_is_cancelled_only_if_its_next_event_is_compacted(int seed)
     {
-        var join = Start(from: 2);
-        Left(1, isAsked: false);
-        Put(2);
-        Joined(join);
-        Tell(join, Put(1));
+        var random = new Random(seed);
+        List<long>[] written = [[], [], [], []];
+        for (var key = 0; key < written.Length; key++)
+        {
+            Stream.Tell(Watch($"{key}"));
+        }
 
-        AssertRevisions(2, 3, 4);
-    }
+        for (var step = 0; step < 200; step++)
+        {
+            var (key, times) = (random.Next(random.Next(1, 5)), random.Next(1, random.Next(2) == 0 ? 3 : 400));
+            switch (random.Next(10))
+            {
+                case 0: Pause(); break;
+                case 1: Resume(); break;
+                case 2: ExpireCache(); break;
+                case 3 when Revision - 300 > Views.Current.CompactRevision + 1: Compact(Revision - 300); break;
+                case > 3:
+                    written[key].AddRange(Enumerable.Range(1, times).Select(put => Revision + put));
+                    Put($"{key}", times);
+                    break;
+            }
+        }
 
-    [Fact]
-    public void Progress_asked_before_the_watcher_is_live_is_reported_behind_its_history()
-    {
-        Put(3);
-        var join = Start(from: 2);
-        _stream.Tell(RequestProgress.Instance);
-        Joined(join, 4);
-        _stream.Tell(new ProgressAt(_hub.ExpectMsg<ProgressQuery>().Token, 4), _hub);
-
-        AwaitProgress(4);
-        AssertRevisions(2, 3, 4);
-    }
-
-    [Fact]
-    public void Progress_that_crosses_a_pause_is_reported_only_when_live_again()
-    {
-        var join = StartLive();
-        _stream.Tell(RequestProgress.Instance);
-        var query = _hub.ExpectMsg<ProgressQuery>();
-        Pause();
-        Tell(join, Put(1));
-        _stream.Tell(new ProgressAt(query.Token, 2), _hub);
-        Left(2);
         Resume();
-        Joined(_hub.ExpectMsg<JoinLive>(), 2);
-        _stream.Tell(new ProgressAt(_hub.ExpectMsg<ProgressQuery>().Token, 2), _hub);
-
-        AwaitProgress(2);
-        AssertRevisions(2);
+        for (var key = 0; key < written.Length; key++)
+        {
+            var received = RevisionsOf(key);
+            var compacted = Sink.Updates.FirstOrDefault(u => u.WatchId == key && u.Canceled)?.CompactRevision;
+            Assert.Equal(compacted is null ? written[key] : written[key].Take(received.Length), received);
+            Assert.True(compacted is null || written[key][received.Length] < compacted, $"key {key}, seed {seed}");
+        }
     }
 
     [Fact]
-    public void Start_at_the_last_possible_revision_joins_and_gets_nothing()
+    public void Stream_that_takes_nothing_is_woken_once_and_keeps_one_mark_for_each_watcher()
     {
-        Put(3);
-        var join = Start(long.MaxValue);
-        Joined(join, 4);
-        Tell(join, Put(1));
-        _stream.Tell(RequestProgress.Instance);
-        _stream.Tell(new ProgressAt(_hub.ExpectMsg<ProgressQuery>().Token, 5), _hub);
-        _stream.Tell(new CancelWatch(0));
+        var marks = new MarkedWatchers(TestActor);
+        Hub.Tell(new AddWatcher(new Watcher(Watch("a", start: 2), 1), marks), TestActor);
+        Hub.Tell(new AddWatcher(new Watcher(Watch("a", start: 2) with { NoPut = true }, 2), marks), TestActor);
+        for (var batch = 0; batch < CacheBytes / EventList.EventBytes; batch++)
+        {
+            Put("a");
+        }
 
-        _sink.WaitFor(static u => u.Canceled, "the cancellation");
-        Assert.All(_sink.Updates, static u => Assert.True(u.Created || u.Canceled));
+        TestActor.Tell("no further message");
+        ExpectMsg<Wake>();
+        ExpectMsg<string>();
+        var taken = new List<(long Watcher, Mark First, long Until)>();
+        var position = marks.Take((watcher, first, until) => taken.Add((watcher.Number, first, until)));
+
+        var (number, mark, last) = Assert.Single(taken);
+        Assert.Equal((1L, 2L, Revision, new HubPosition(Revision, 2)), (number, mark.First, last, position));
+        Assert.Null(mark.Events);
+        Assert.Null(mark.Pass());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Batches_that_a_slow_hub_is_not_sent_are_read_from_the_store(bool goesOn)
+    {
+        var backlog = new HubBacklog(bytesMax: 1);
+        Stream.Tell(Watch("a"));
+        var waiting = backlog.TryAdd(Publish(AppliedStore.Put("a", "1")))!;
+        Assert.Null(backlog.TryAdd(Publish(AppliedStore.Put("a", "2"))));
+        Assert.Null(backlog.TryAdd(Publish(AppliedStore.Put("b", "3"))));
+        Hub.Tell(waiting);
+        if (goesOn)
+        {
+            Hub.Tell(backlog.TryAdd(Publish(AppliedStore.Put("a", "4")))!);
+        }
+
+        Assert.Equal(goesOn ? [2, 3, 5] : [2, 3], RevisionsOf(0));
     }
 
     [Fact]
-    public void Cancelled_watcher_leaves_the_feed_and_gets_no_more()
+    public void Batch_after_some_that_the_hub_was_not_sent_comes_behind_them()
     {
-        var join = StartLive();
-        _stream.Tell(new CancelWatch(0));
-        Tell(join, Put(1));
-        _stream.Tell(RequestProgress.Instance);
+        Stream.Tell(Watch("a"));
+        Publish(AppliedStore.Put("a", "skipped"));
+        Put("a");
 
-        Assert.Equal(join.Join, _hub.ExpectMsg<LeaveLive>().Join);
-        AwaitProgress(2);
-        AssertRevisions();
+        Assert.Equal([2, 3], RevisionsOf(0));
     }
 
     [Fact]
-    public void Watcher_counts_as_slow_but_while_it_is_live()
+    public void Watchers_of_one_range_share_their_events()
     {
-        var join = Start(from: 2);
-        AwaitSlow(1);
-        Joined(join);
-        AwaitSlow(0);
+        Stream.Tell(Watch("a"));
+        Stream.Tell(Watch("a"));
+        Put("a");
+
+        Assert.Same(Sink.Written[^2].Events, Sink.Written[^1].Events);
+    }
+
+    [Fact]
+    public void Cancelled_watcher_gets_none_of_the_events_that_waited_for_it()
+    {
+        Stream.Tell(Watch("a"));
         Pause();
-        Left(1);
-        AwaitSlow(1);
+        Put("a");
+        Stream.Tell(new CancelWatch(0));
+        Put("a");
         Resume();
-        Joined(_hub.ExpectMsg<JoinLive>());
-        AwaitSlow(0);
-        Watch(_stream);
-        Sys.Stop(_stream);
-        ExpectTerminated(_stream, TimeSpan.FromSeconds(60));
-        Assert.Equal(0, _settings.Counters.Slow);
+
+        Assert.Empty(RevisionsOf(0));
+        Assert.Equal(0, Settings.Counters.Slow);
     }
 
     [Fact]
-    public void Slow_watcher_counts_no_more_when_its_stream_ends()
+    public void Watcher_counts_as_slow_while_its_events_wait_and_its_stream_runs()
     {
-        Start(from: 2);
-        AwaitSlow(1);
-        Watch(_stream);
-        Sys.Stop(_stream);
-        ExpectTerminated(_stream, TimeSpan.FromSeconds(60));
-        Assert.Equal(0, _settings.Counters.Slow);
+        Stream.Tell(Watch("a"));
+        Stream.Tell(Watch("quiet"));
+        Pause();
+        Put("a");
+        Assert.Equal(1, Settings.Counters.Slow);
+        Resume();
+        Assert.Equal(0, Settings.Counters.Slow);
+        Pause();
+        Put("a");
+
+        Sys.Stop(Stream);
+
+        Sink.WaitForEnd();
+        Assert.Equal(0, Settings.Counters.Slow);
     }
-
-    private JoinLive Start(long from, bool prevKv = false)
-    {
-        _stream.Tell(new CreateWatch(new WatchRange(Bytes.FromUtf8("a"), default)) { StartRevision = from, PrevKv = prevKv });
-        return _hub.ExpectMsg<JoinLive>();
-    }
-
-    private JoinLive StartLive()
-    {
-        var join = Start(from: 2);
-        Joined(join);
-        return join;
-    }
-
-    private void Joined(JoinLive join) => Joined(join, _views.Current.Revision);
-
-    private void Joined(JoinLive join, long revision) => _stream.Tell(new JoinedLive(join.Join, revision), _hub);
-
-    private void Left(long revision, bool isAsked = true) => _stream.Tell(new LeftLive(revision, isAsked), _hub);
-
-    private void Tell(JoinLive join, WatchEvent[] events)
-        => _stream.Tell(new LiveEvents(_views.Current, [new RangeEvents(join.Join, [.. events])]), _hub);
-
-    /// <summary>The sink is full of the refusal of a watcher without a range.</summary>
-    private void Pause()
-    {
-        _sink.IsFull = true;
-        _stream.Tell(new CreateWatch(new WatchRange(Bytes.FromUtf8("b"), Bytes.FromUtf8("a"))));
-        _hub.ExpectMsg<PauseLive>();
-    }
-
-    private void Resume()
-    {
-        _sink.IsFull = false;
-        _stream.Tell(SinkDrained.Instance);
-    }
-
-    /// <summary>Applies the given number of puts of the watched key, each a revision, without notifying the hub.</summary>
-    private WatchEvent[] Put(int count)
-    {
-        var batch = _applied.Apply([.. Enumerable.Range(0, count).Select(i => AppliedStore.Put("a", $"{i}"))]);
-        _views.Current = batch.View;
-        return [.. batch.Changes.Select(WatchEvents.Of)];
-    }
-
-    private void AssertRevisions(params long[] expected)
-    {
-        _sink.WaitUntil(updates => updates.Sum(static u => u.Events.Length) >= expected.Length, $"{expected.Length} events");
-        Assert.Equal(expected, _sink.Updates.SelectMany(static u => u.Events).Select(static e => e.Revision));
-    }
-
-    private void AwaitProgress(long revision)
-        => _sink.WaitFor(u => u is { WatchId: WatchUpdate.NoWatchId, Created: false } && u.HeaderRevision == revision, $"progress to {revision}");
-
-    private void AwaitSlow(int count)
-        => AwaitCondition(() => _settings.Counters.Slow == count, TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(20));
 }

@@ -38,6 +38,7 @@ public sealed partial class DependencySpec
         ["Actors/Checkpoints/FetchMessages.cs"] = "a message that carries an IActorRef",
         ["Actors/Members/IPeerDirectory.cs"] = "member ids to IActorRefs",
         ["Actors/Members/RemotePeerDirectory.cs"] = "member ids to IActorRefs",
+        ["Actors/Watch/MarkedWatchers.cs"] = "wakes a stream's actor",
         ["Actors/Watch/WatchMessages.cs"] = "messages that carry an IActorRef",
     };
 

@@ -13,7 +13,7 @@ public sealed class IntelliSenseSpec
         EtcdServer ConfigException
         RaftCommand RequestOp OpResult PutRequest PutResult DeleteRangeRequest DeleteRangeResult
         RangeRequest RangeResult SortOrder SortTarget TxnRequest TxnResult Compare CompareResult CompareTarget
-        CompactionRequest CompactionResult IWatchSink WatchEvent WatchUpdate
+        CompactionRequest CompactionResult WatchEvent
         LeaseGrantRequest LeaseGrantResult LeaseRevokeRequest LeaseRevokeResult LeaseTtl
         AuthRequest AuthResult AuthInfo Credentials Permission PermissionType
         AlarmRequest AlarmResult AlarmAction AlarmMember AlarmType

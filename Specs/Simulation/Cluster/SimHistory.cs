@@ -38,7 +38,7 @@ internal sealed class SimHistory(SimWorld world)
     /// <summary>Revisions come without gaps, but for one bump, and are the same on every member.</summary>
     public void Applied(SimMember member, EventsApplied applied)
     {
-        ImmutableArray<WatchEvent> events = applied.Events;
+        ImmutableArray<WatchEvent> events = [.. WatchEvents.ByKey(applied.Changes).Select(WatchEvents.Of)];
         for (int start = 0; start < events.Length;)
         {
             long revision = events[start].Revision;

@@ -37,6 +37,8 @@ public sealed class SimMessageQueue : IMessageQueue, IUnboundedDequeBasedMessage
         {
             _messages.AddLast(ReferenceEquals(message, envelope.Message) ? envelope : new Envelope(message, envelope.Sender));
         }
+
+        _tap.CheckBound(this, envelope.Message);
     }
 
     public void EnqueueFirst(Envelope envelope) => _messages.AddFirst(envelope);

@@ -59,10 +59,12 @@ internal static class SimNodeSettings
                 Window = run.CatchUp is null ? 2 : 8,
                 PinTimeout = TimeSpan.FromSeconds(20),
             },
-            Watch = new WatchSettings(Timeout, 600),
+            Watch = new WatchSettings(Timeout, 600) { CacheBytes = member.Number % 2 == 0 ? 1000 : 1 << 20 },
             Lease = new LeaseSettings(member.Id, SimMember.ElectionTimeout, Timeout),
             Requests = real.Requests with { RequestTimeout = Timeout },
-            Apply = real.Apply with { BackupFeed = world.Backup.NewFeed(member) },
+
+            // The oracle learns the history from what the hub is sent.
+            Apply = real.Apply with { BackupFeed = world.Backup.NewFeed(member), WatchBacklogBytes = long.MaxValue },
             RequestIds = new RequestIds(member.Id, DateTimeOffset.UnixEpoch + now),
             MemoryQuotaBytes = run.Has(SimFeatures.MemoryQuota)
                 ? SmallMemoryQuota * (1 + (member.Number % 2))

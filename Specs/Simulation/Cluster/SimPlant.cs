@@ -35,7 +35,9 @@ internal static class SimPlant
             SimBug.UnstoredAnnounced when message is PeerMessage.CommitNotice m =>
                 [m with { DurableIndex = long.MaxValue }],
             SimBug.WatchBatchSplit => Split(message),
-            SimBug.WatchEventLost => message is EventsApplied && member.World.Random.Next(20) == 0 ? [] : null,
+            SimBug.WatchEventLost => message is EventsApplied m && member.World.Random.Next(20) == 0
+                ? [m with { Changes = [.. m.Changes.Select(static change => change with { Key = "~" })] }]
+                : null,
             SimBug.AppliedTwice when message is TakeCheckpoint m => NameOlderIndex(member, m),
             SimBug.RenewalForgotten => RespondOnly(member, message),
             SimBug.AlarmForgotten or SimBug.AuthRevisionIgnored or SimBug.V2ClockOfMember when message is ApplyCommitted m =>
@@ -180,19 +182,9 @@ internal static class SimPlant
     }
 
     private static object[]? Split(object message)
-    {
-        if (message is not LiveEvents live || !live.Ranges.Any(static range => range.Events.Length > 1))
-        {
-            return null;
-        }
-
-        ImmutableArray<RangeEvents> rest = [.. live.Ranges.Where(static range => range.Events.Length > 1)];
-        return
-        [
-            live with { Ranges = [.. live.Ranges.Select(static range => range with { Events = range.Events[..1] })] },
-            live with { Ranges = [.. rest.Select(static range => range with { Events = range.Events[1..] })] },
-        ];
-    }
+        => message is EventsApplied { Changes.Length: > 1 } batch
+            ? [batch with { Changes = batch.Changes[..^1] }, new EventsApplied(batch.View, batch.Changes[^1..])]
+            : null;
 
     private static object[]? NameOlderIndex(SimMember member, TakeCheckpoint take)
     {

@@ -20,8 +20,13 @@ internal sealed class SimSink(SimWorld world, SimWatcher watcher, SimMember memb
             return true;
         }
 
-        world.Trace($"{member.Number + 1} sends to watcher at {watcher.Next}: {update.Events.Length} events under {update.HeaderRevision} {update}");
-        Take(update);
+        world.Trace($"{member.Number + 1} sends to watcher at {watcher.Next}: {update.Events.Count} events under {update.HeaderRevision} {update}");
+        foreach (var part in update.FragmentBytes > 0 ? update.Fragments() : [update])
+        {
+            Take(part);
+        }
+
+        update.Events.Dispose();
         if (_isFull)
         {
             return false;
@@ -39,6 +44,8 @@ internal sealed class SimSink(SimWorld world, SimWatcher watcher, SimMember memb
 
         return !_isFull;
     }
+
+    public bool HasRoom(long bytes) => world.Random.Next(2) == 0;
 
     public void Complete() => watcher.Ended();
 

@@ -139,8 +139,6 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(ActorEtcd.V2.V2State))]
 [assembly: TypeForwardedTo(typeof(ActorEtcd.V2.V2Sum))]
 [assembly: TypeForwardedTo(typeof(ActorEtcd.V2.V2Watch))]
-[assembly: TypeForwardedTo(typeof(ActorEtcd.Watch.IWatchSink))]
 [assembly: TypeForwardedTo(typeof(ActorEtcd.Watch.WatchCounters))]
 [assembly: TypeForwardedTo(typeof(ActorEtcd.Watch.WatchEvent))]
 [assembly: TypeForwardedTo(typeof(ActorEtcd.Watch.WatchSettings))]
-[assembly: TypeForwardedTo(typeof(ActorEtcd.Watch.WatchUpdate))]

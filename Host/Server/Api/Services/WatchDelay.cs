@@ -26,7 +26,7 @@ internal sealed class WatchDelay(TimeProvider time)
             _sampled = (storeRevision, time.GetTimestamp());
         }
 
-        return update.Events is [var first, ..] && first.Revision <= _oldRevision;
+        return !update.Events.IsEmpty && update.Events.FirstRevision <= _oldRevision;
     }
 
     /// <summary>Reports each second for which the client holds up a write, because no event shows those.</summary>

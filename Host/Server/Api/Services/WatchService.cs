@@ -8,6 +8,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Observability.Usage;
+using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
 
@@ -35,7 +36,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
     private async ValueTask ServeAsync(GrpcRequestStream<WatchRequest> requests, GrpcCall call)
     {
         using var watchers = meter.OpenStream(call);
-        var sink = new WatchSink(metrics.PendingEvents, call.Account, node.MemoryQuota.Spare) { Watchers = watchers };
+        var sink = new WatchSink(metrics.PendingEvents, call.Account) { Watchers = watchers };
         var charges = new WatcherCharges(call.Account);
         var stream = await node.OpenWatchStreamAsync(sink);
         sink.Attach(stream);
@@ -205,8 +206,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
                         ReportDelay();
                     }
 
-                    await WriteAsync(call.RespondAsync(ResponseOf(update)));
-                    if (call.UnflushedBytes >= FlushBytes && !await FlushAsync(call.FlushAsync()))
+                    if (!await (update.FragmentBytes > 0 ? RespondInFragmentsAsync(update) : RespondAsync(update)))
                     {
                         return null;
                     }
@@ -231,7 +231,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         {
             // The reading side would wait for a request, and the client for events.
             call.Cancel(EtcdErrors.Stopped);
-            if (failure is OutOfMemoryException)
+            if (failure is OutOfMemoryException or EtcdException or SegmentCorruptedException)
             {
                 return EtcdErrors.Stopped;
             }
@@ -247,6 +247,25 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         {
             call.Cancel(status);
             return status;
+        }
+
+        async ValueTask<bool> RespondAsync(WatchUpdate update)
+        {
+            await WriteAsync(call.RespondAsync(ResponseOf(update)));
+            return call.UnflushedBytes < FlushBytes || await FlushAsync(call.FlushAsync());
+        }
+
+        async ValueTask<bool> RespondInFragmentsAsync(WatchUpdate update)
+        {
+            foreach (var fragment in update.Fragments())
+            {
+                if (!await RespondAsync(fragment))
+                {
+                    return false;
+                }
+            }
+
+            return true;
         }
 
         void ReportDelay() => call.Witness?.Hindered(call.Connection, WatchDelay.Error);
@@ -273,7 +292,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         if (!update.Events.IsEmpty)
         {
             metrics.SendingEvents.Observe(seconds);
-            metrics.SendingEvent.Observe(seconds / update.Events.Length);
+            metrics.SendingEvent.Observe(seconds / update.Events.Count);
         }
         else if (update.Created || update.Canceled)
         {
@@ -290,7 +309,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
     {
         if (!update.Events.IsEmpty)
         {
-            metrics.Events.Add(update.Events.Length);
+            metrics.Events.Add(update.Events.Count);
         }
 
         var change = (update.Created ? 1 : 0) - (update.Canceled ? 1 : 0);
@@ -311,7 +330,6 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         CompactRevision = update.CompactRevision,
         CancelReason = update.Refusal == EtcdError.None ? update.CancelReason : ReasonOf(StatusOf(update.Refusal)),
         Fragment = update.Fragment,
-        Events = update.Events.AsMemory(),
-        OmitsPrevKv = !update.WithPrevKv,
+        Events = update.Events,
     };
 }

@@ -19,7 +19,6 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
     private volatile bool _isAskedToRedial;
     private bool _isClosed;
     private int _idleSeconds;
-    private long _borrowedBytes;
     private long _shortestLeaseTicks = long.MaxValue;
 
     /// <summary>The client's address and port, for the log.</summary>
@@ -53,8 +52,6 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
 
     /// <summary>A size that fits into a share if little else is buffered.</summary>
     public long LargestBuffer => budgets.BufferedBytesMax / 4;
-
-    public bool HasLoan => Volatile.Read(ref _borrowedBytes) > 0;
 
     /// <summary>Of the leases that the connection has renewed; the maximum if there is none.</summary>
     public TimeSpan ShortestLeaseTtl => new(Volatile.Read(ref _shortestLeaseTicks));
@@ -165,12 +162,6 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
     }
 
     public void Refused(ClientResource resource) => budgets.Report.Refused(resource, remote, User?.Name);
-
-    /// <inheritdoc cref="ClientBudgets.ReportShortage"/>
-    public void WaitsForLoan() => budgets.ReportShortage();
-
-    /// <summary>Records what its watch streams borrow, or give back if the amount is negative.</summary>
-    public void AddLoan(long bytes) => Interlocked.Add(ref _borrowedBytes, bytes);
 
     /// <summary>Records that a stream or the connection was ended because the client missed a deadline.</summary>
     public void TimedOut() => budgets.Report.Ended(ClientEnding.Timeout, remote);

@@ -25,7 +25,6 @@ internal sealed class ClientBudgets
     private readonly Dictionary<IPAddress, Tally> _addresses = [];
     private readonly ITimer _timer;
     private bool _isTimerSet;
-    private bool _isShort;
 
     public ClientBudgets(ClientLimits limits, MetricRegistry registry, ILogger logger, TimeProvider time)
     {
@@ -109,9 +108,6 @@ internal sealed class ClientBudgets
         }
     }
 
-    /// <summary>At the next check, connections with a loan get the deadlines of buffers that are filling up.</summary>
-    public void ReportShortage() => Volatile.Write(ref _isShort, true);
-
     // Clients on Unix sockets count as one address.
     private static IPAddress AddressOf(EndPoint? remote) => (remote as IPEndPoint)?.Address ?? IPAddress.None;
 
@@ -123,13 +119,11 @@ internal sealed class ClientBudgets
             accounts = [.. _accounts];
         }
 
-        bool isShort = Interlocked.Exchange(ref _isShort, false);
         bool isUnderPressure = Used[ClientResource.BufferedBytes] > BufferedBytesMax / 2;
         long excess = accounts.Length - (Limits.Connections * 3 / 4);
         foreach (ClientAccount account in accounts)
         {
-            bool mustHurry = isUnderPressure || (isShort && account.HasLoan);
-            account.Connection?.CheckDeadlines(mustHurry ? ClientDeadlines.UnderPressure : ClientDeadlines.Normal);
+            account.Connection?.CheckDeadlines(isUnderPressure ? ClientDeadlines.UnderPressure : ClientDeadlines.Normal);
             bool isIdle = account.CountIdleSecond() > ClientDeadlines.Idle;
             if (isIdle && excess-- > 0)
             {

@@ -13,6 +13,6 @@ internal readonly record struct ClientDeadlines(int Request, int Response)
 
     public static readonly ClientDeadlines Normal = new(60, 300);
 
-    /// <summary>Applies while over half of the buffer budget is used, and to loans that a watch waits for.</summary>
+    /// <summary>Applies while over half of the buffer budget is used.</summary>
     public static readonly ClientDeadlines UnderPressure = new(5, 5);
 }

@@ -273,12 +273,10 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         Assert.Equal(Heap * 3 / 4, node.MemoryQuota.ExtendedBytes);
     }
 
-    [Theory]
-    [InlineData(700_000, true)]
-    [InlineData(2_000_000, false)]
-    public async Task Large_delete_cancels_only_a_watch_whose_events_do_not_fit(int heap, bool cancels)
+    [Fact]
+    public async Task Large_delete_reaches_its_watchers_although_the_store_fills_the_heap()
     {
-        Settings = Settings with { MemoryQuotaBytes = heap, HeapBytes = heap };
+        Settings = Settings with { MemoryQuotaBytes = 700_000, HeapBytes = 700_000 };
         var (node, sink) = (await StartAsync(), new RecordingSink());
         await Task.WhenAll(Enumerable.Range(0, 1500).Select(key => node.PutAsync(PutOf($"{key:d4}", "")).AsTask()));
         var stream = await node.OpenWatchStreamAsync(sink);
@@ -290,7 +288,7 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
 
         var wide = sink.WaitFor(static update => update is { WatchId: 0, Created: false }, "the wide watcher");
         var narrow = sink.WaitFor(static update => update is { WatchId: 1, Created: false }, "the narrow watcher");
-        Assert.Equal((cancels, cancels ? 0 : 1500, 500), (wide.Canceled, wide.Events.Length, narrow.Events.Length));
+        Assert.Equal((false, 1500, 500), (wide.Canceled, wide.Events.Count, narrow.Events.Count));
     }
 
     [Fact]
@@ -321,7 +319,7 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         }
 
         node.Views.Current = view;
-        sink.WaitFor(static update => update is { WatchId: 0, Events.Length: 1 }, "the event");
+        sink.WaitFor(static update => update is { WatchId: 0, Events.Count: 1 }, "the event");
     }
 
     [Fact]

@@ -116,12 +116,12 @@ public sealed class ListThenWatchSpec : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Election_observer_that_lags_behind_a_compaction_reports_the_current_leader()
     {
-        const int Writes = 16;
+        const int Writes = 48;
         await using var ann = await Etcd.CampaignAsync("office", "ann", TimeSpan.FromHours(1));
         await using var leaders = Etcd.LeadersAsync("office").GetAsyncEnumerator();
         Assert.True(await leaders.MoveNextAsync());
 
-        // More than the watch's queue holds, so that it pauses.
+        // More than the watch's queue and the cache of events hold.
         for (var i = 0; i < Writes; i++)
         {
             await ann.ProclaimAsync(new byte[1024 * 1024]);

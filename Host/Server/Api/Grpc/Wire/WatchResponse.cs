@@ -23,9 +23,7 @@ internal readonly struct WatchResponse : IGrpcPieces
 
     public bool Fragment { get; init; }
 
-    public ReadOnlyMemory<WatchEvent> Events { get; init; }
-
-    public bool OmitsPrevKv { get; init; }
+    public EventList Events { get => field ?? EventList.Empty; init; }
 
     public long ComputeSize()
     {
@@ -40,13 +38,7 @@ internal readonly struct WatchResponse : IGrpcPieces
             size += WireSize.Delimited(Encoding.UTF8.GetByteCount(CancelReason));
         }
 
-        foreach (WatchEvent happened in Events.Span)
-        {
-            EncodedEvent e = Encoded(happened);
-            size += WireSize.Delimited(e.ComputeSize());
-        }
-
-        return size;
+        return size + Events.EncodedBytes;
     }
 
     public void WriteTo(ref WireWriter writer)
@@ -62,7 +54,7 @@ internal readonly struct WatchResponse : IGrpcPieces
         }
 
         writer.WriteField(7, Fragment);
-        foreach (WatchEvent happened in Events.Span)
+        foreach (WatchEvent happened in Events)
         {
             EncodedEvent e = Encoded(happened);
             writer.WriteDelimiter(EventsField, e.ComputeSize());
@@ -73,10 +65,10 @@ internal readonly struct WatchResponse : IGrpcPieces
     public IEnumerable<ReadOnlyMemory<byte>> Pieces()
     {
         var scratch = new ArrayBufferWriter<byte>();
-        yield return ResponseWriter.Encode(scratch, (this with { Events = default }).WriteTo);
-        for (int at = 0; at < Events.Length; at++)
+        yield return ResponseWriter.Encode(scratch, (this with { Events = EventList.Empty }).WriteTo);
+        foreach (WatchEvent happened in Events)
         {
-            EncodedEvent e = Encoded(Events.Span[at]);
+            EncodedEvent e = Encoded(happened);
             yield return ResponseWriter.Encode(scratch, (ref writer) =>
             {
                 writer.WriteDelimiter(EventsField, e.ComputeSize());
@@ -92,5 +84,5 @@ internal readonly struct WatchResponse : IGrpcPieces
         }
     }
 
-    private EncodedEvent Encoded(WatchEvent happened) => new(happened.IsDelete, happened.Kv, OmitsPrevKv ? default : happened.PrevKv);
+    private static EncodedEvent Encoded(WatchEvent happened) => new(happened.IsDelete, happened.Kv, happened.PrevKv);
 }

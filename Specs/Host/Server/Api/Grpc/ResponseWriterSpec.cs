@@ -55,7 +55,7 @@ public sealed class ResponseWriterSpec
                 CompactRevision = random.Number(),
                 CancelReason = random.Next(2) == 0 ? null : "gr\u00fcnde",
                 Fragment = random.Next(2) == 0,
-                Events = events,
+                Events = ActorEtcd.Watch.EventList.Of(events),
             };
 
             var expected = new Proto.WatchResponse

@@ -39,7 +39,7 @@ public sealed class FailedWatchStreamSpec : LongTimeoutTestKit
         else
         {
             using var record = new UnreadableRecord((Exception)Activator.CreateInstance(failure)!);
-            sink.Write(new WatchUpdate(0, 2) { Events = [new WatchEvent(2, false, "k", record.Memory, default)] });
+            sink.Write(new WatchUpdate(0, 2) { Events = EventList.Of(new WatchEvent(2, false, "k", record.Memory, default)) });
         }
 
         Assert.Equal(status, (await stream.EndAsync()).Status);

@@ -6,7 +6,6 @@ using ActorEtcd.Specs.Support;
 using ActorEtcd.Watch;
 using Akka.Actor;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Api.Services;
@@ -69,10 +68,10 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
         Assert.False(_sink.Write(Small));
 
         Assert.True(_sink.TryRead(out _));
+        Assert.True(_sink.TryRead(out _));
         ExpectNoMsg(TimeSpan.FromMilliseconds(30));
         Assert.True(_sink.TryRead(out _));
         ExpectMsg<SinkDrained>();
-        Assert.True(_sink.TryRead(out _));
         Assert.False(_sink.TryRead(out _));
         ExpectNoMsg(TimeSpan.FromMilliseconds(30));
         Assert.True(_sink.Write(Small));
@@ -94,45 +93,23 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
         proxy.Close();
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Large_revision_waits_until_another_stream_has_sent_its_own(bool isShared)
+    [Fact]
+    public void Events_are_charged_until_they_are_sent_even_beyond_the_share()
     {
-        const int Events = 100_000;
         var limits = new ClientLimits(Connections: 9, Streams: 90, Watchers: 90, BufferedBytes: 24 * Mebibyte);
-        var (time, holder) = (new FakeTimeProvider(), new CheckedConnection());
-        var budgets = new ClientBudgets(limits, new MetricRegistry(), NullLogger.Instance, time);
-        ClientAccount holding = budgets.TryOpen(null)!;
-        holding.Connection = holder;
-        var bystander = new CheckedConnection();
-        budgets.TryOpen(null)!.Connection = bystander;
-        var spare = new SpareMemory(static () => 3L * Events * WatchHistory.EventBytes / 2, static () => 0);
-        var total = spare.FreeBytes;
-        var first = new WatchSink(account: holding, spare: spare);
-        var second = new WatchSink(account: budgets.TryOpen(null), spare: spare);
+        var budgets = new ClientBudgets(limits, new MetricRegistry(), NullLogger.Instance, TimeProvider.System);
+        ClientAccount client = budgets.TryOpen(null)!;
+        var sink = new WatchSink(account: client);
+        var events = EventList.Of([.. Enumerable.Repeat(Small.Events.Single(), 70_000)]);
 
-        Assert.True(isShared || first.TryReserve(Events));
-        first.Write(new(0, 1) { Events = [.. Enumerable.Repeat(Small.Events[0], Events)] });
-        Assert.Equal(ClientDeadlines.Normal, NextDeadlines());
-        Assert.False(second.TryReserve(Events));
-        Assert.Equal([ClientDeadlines.UnderPressure, ClientDeadlines.Normal], [NextDeadlines(), NextDeadlines()]);
-        Assert.True(second.TryReserve(Events / 100));
-        Assert.True(first.TryRead(out _));
-        Assert.False(second.TryReserve(Events));
-        Assert.False(first.TryRead(out _));
-        Assert.True(second.TryReserve(Events));
-        Assert.False(first.TryReserve(Events));
-
-        second.Discard();
-        Assert.Equal(total, spare.FreeBytes);
-
-        ClientDeadlines NextDeadlines()
-        {
-            time.Advance(TimeSpan.FromSeconds(1));
-            Assert.Equal(ClientDeadlines.Normal, bystander.Deadlines);
-            return holder.Deadlines;
-        }
+        Assert.True(sink.HasRoom(Mebibyte));
+        Assert.False(sink.Write(new(0, 1) { Events = events }));
+        Assert.True(sink.TryRead(out _));
+        Assert.InRange(client[ClientResource.BufferedBytes], events.HeapBytes - 8192, events.HeapBytes + 8192);
+        Assert.False(sink.HasRoom(Mebibyte));
+        Assert.False(sink.TryRead(out _));
+        Assert.Equal(0, client[ClientResource.BufferedBytes]);
+        client.Close();
     }
 
     // The reader may drain the sink after the writer counts but before it marks the sink full. In every interleaving, a paused writer
@@ -182,21 +159,8 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
 
     private static WatchUpdate UpdateOf(int bytes) => new(0, 1)
     {
-        Events = [new WatchEvent(1, false, Bytes.FromUtf8("k"), new byte[bytes], default)],
+        Events = EventList.Of(new WatchEvent(1, false, Bytes.FromUtf8("k"), new byte[bytes], default)),
     };
-
-    private sealed class CheckedConnection : IBudgetedConnection
-    {
-        public ClientDeadlines Deadlines { get; private set; }
-
-        public void CheckDeadlines(ClientDeadlines deadlines) => Deadlines = deadlines;
-
-        public bool EndStalledStreams() => false;
-
-        public void Drain()
-        {
-        }
-    }
 
     private sealed class Forwarder(BlockingCollection<object> target) : UntypedActor
     {

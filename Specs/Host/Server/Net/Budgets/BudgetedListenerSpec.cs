@@ -10,6 +10,7 @@ using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using ActorEtcd.Specs.Host.Server.Net.Http2;
 using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
+using ActorEtcd.Watch;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -378,8 +379,12 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
                 && line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[5].StartsWith(KeepAliveTimer, StringComparison.Ordinal)));
     }
 
-    private static WatchResponse Events(byte[] record)
-        => new() { Header = default, WatchId = 1, Events = record.Length == 0 ? default : new[] { new ActorEtcd.Watch.WatchEvent(1, false, default, record, default) } };
+    private static WatchResponse Events(byte[] record) => new()
+    {
+        Header = default,
+        WatchId = 1,
+        Events = record.Length == 0 ? EventList.Empty : EventList.Of(new WatchEvent(1, false, default, record, default)),
+    };
 
     private static IEnumerable<int> Ids(int count) => Enumerable.Range(0, count).Select(static at => (2 * at) + 1);
 

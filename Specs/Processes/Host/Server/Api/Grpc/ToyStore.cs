@@ -6,6 +6,7 @@ using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Support;
+using ActorEtcd.Watch;
 using Google.Protobuf;
 using Proto = ActorEtcd.Host.Protos.Etcdserverpb;
 using WatchResponse = ActorEtcd.Host.Server.Api.Grpc.Wire.WatchResponse;
@@ -86,7 +87,7 @@ internal sealed class ToyStore
             {
                 Header = Header with { Revision = revision },
                 WatchId = 0,
-                Events = new[] { new ActorEtcd.Watch.WatchEvent(revision, IsDelete: false, Key: default, record, default) },
+                Events = EventList.Of(new WatchEvent(revision, IsDelete: false, Key: default, record, default)),
             });
         }
     }
