@@ -283,7 +283,7 @@ public sealed partial class EtcdNode
 
     /// <summary>Whether a read ends after a few keys, because it takes them in the order of the index.</summary>
     private static bool IsPage(RangeRequest range) => range.Limit is > 0 and < LargeReadKeys
-        && range is { SortOrder: SortOrder.None } or { SortOrder: SortOrder.Ascend, SortTarget: SortTarget.Key }
+        && range is { SortOrder: SortOrder.None } or { SortTarget: SortTarget.Key }
         && !HasFilters(range);
 
     /// <summary>The number of keys that a transaction compares in ranges. Check the permission first.</summary>

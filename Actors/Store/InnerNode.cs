@@ -15,7 +15,7 @@ internal sealed class InnerNode(long epoch) : TreeNode(epoch)
 
     public override InnerNode Clone(long epoch)
     {
-        var copy = new InnerNode(epoch) { Count = Count, Live = Live, Skip = Skip };
+        var copy = new InnerNode(epoch) { Count = Count, Live = Live, LiveSince = LiveSince, Skip = Skip };
         Slots.CopyTo(copy.All);
         return copy;
     }
@@ -60,6 +60,7 @@ internal sealed class InnerNode(long epoch) : TreeNode(epoch)
         _slots[index] = new InnerSlot { Key = key, Child = child, Live = child.Live };
         Count++;
         Live += child.Live;
+        LiveSince = Math.Max(LiveSince, child.LiveSince);
         RecomputeDigest();
     }
 
@@ -76,6 +77,7 @@ internal sealed class InnerNode(long epoch) : TreeNode(epoch)
     public void Update(int index, TreeNode child)
     {
         Live += child.Live - _slots[index].Live;
+        LiveSince = Math.Max(LiveSince, child.LiveSince);
         _slots[index].Child = child;
         _slots[index].Live = child.Live;
     }
@@ -86,13 +88,14 @@ internal sealed class InnerNode(long epoch) : TreeNode(epoch)
         _slots[Count].Key = separator;
         Count += right.Count;
         Live += right.Live;
+        LiveSince = Math.Max(LiveSince, right.LiveSince);
         RecomputeDigest();
     }
 
     /// <summary>Moves the slots from the index on into a new right neighbour.</summary>
     public InnerNode SplitAt(int index)
     {
-        var right = new InnerNode(Epoch) { Count = Count - index };
+        var right = new InnerNode(Epoch) { Count = Count - index, LiveSince = LiveSince };
         var moved = Slots[index..];
         moved.CopyTo(right.All);
         foreach (ref readonly var slot in moved)

@@ -65,25 +65,45 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long revi
         return Math.Max(0, end - Rank(range.Start));
     }
 
+    /// <summary>The same at an older revision. It reads only leaves in which a key was created or deleted since.</summary>
+    public int CountAt(KeyBounds range, long main) => range.IsSingle
+        ? Find(range.Start)?.At(main) is { IsTombstone: false } ? 1 : 0
+        : CountIn(root, range.Start, range.IsUnbounded ? default : range.End, main);
+
     /// <summary>Visits the keys of the range in order, including deleted ones, until the visitor stops.</summary>
     /// <param name="range">The keys.</param>
     /// <param name="visitor">Receives each key with its newest change.</param>
     /// <param name="skipsDeleted">
-    /// Skips subtrees without live keys, for a visitor of the tree's own revision. Otherwise each operation of a transaction would pay
+    /// Skips subtrees without live keys. Otherwise each operation of a transaction would pay
     /// for all keys that were deleted since the last compaction.
     /// </param>
-    public void Visit<TVisitor>(KeyBounds range, ref TVisitor visitor, bool skipsDeleted = false)
+    /// <param name="main">The revision at which keys count as live, if that is not the tree's own.</param>
+    /// <param name="descends">Begins with the last key.</param>
+    public void Visit<TVisitor>(
+        KeyBounds range,
+        ref TVisitor visitor,
+        bool skipsDeleted = false,
+        long main = long.MaxValue,
+        bool descends = false)
         where TVisitor : struct, IKeyVisitor, allows ref struct
     {
         if (!range.IsSingle)
         {
-            VisitNode(root, range.Start, range, skipsDeleted, ref visitor);
+            var walk = new Walk(skipsDeleted ? main : long.MinValue, descends ? -1 : 1);
+            VisitNode(root, range.Start, range.IsUnbounded ? default : range.End, walk, ref visitor);
         }
         else if (Find(range.Start) is { } head)
         {
             visitor.Visit(range.SingleKey, head);
         }
     }
+
+    // Here and below, an empty start or end means that the node lies wholly within that bound.
+    private static (int First, int Last) SlotsOf(TreeNode node, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+        => node is LeafNode leaf
+            ? (start.IsEmpty ? 0 : leaf.LowerBound(start), (end.IsEmpty ? leaf.Count : leaf.LowerBound(end)) - 1)
+            : (start.IsEmpty ? 0 : ((InnerNode)node).ChildIndex(start),
+                end.IsEmpty ? node.Count - 1 : ((InnerNode)node).ChildIndex(end));
 
     // A frozen leaf gains nothing on top of a tombstone, so the change below a later one is a put.
     private RevisionNode HeadOf(LeafNode leaf, int index)
@@ -92,30 +112,48 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long revi
         return head.IsTombstone && head.Main > revision ? head.Prev!.Value : head;
     }
 
-    private bool VisitNode<TVisitor>(
-        TreeNode node, ReadOnlySpan<byte> start, KeyBounds range, bool skipsDeleted, ref TVisitor visitor)
-        where TVisitor : struct, IKeyVisitor, allows ref struct
+    private int CountIn(TreeNode node, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, long main)
     {
-        if (node is LeafNode leaf)
+        var (count, (first, last)) = (0, SlotsOf(node, start, end));
+        for (var index = first; index <= last; index++)
         {
-            return VisitLeaf(leaf, start, range, ref visitor);
-        }
-
-        var slots = ((InnerNode)node).Slots;
-        var first = start.IsEmpty ? 0 : ((InnerNode)node).ChildIndex(start);
-        for (var index = first; index < slots.Length; index++)
-        {
-            if (index > first && !range.IsUnbounded && slots[index].Key.AsSpan().SequenceCompareTo(range.End) >= 0)
+            if (node is LeafNode leaf)
             {
-                return false;
-            }
-
-            if (skipsDeleted && slots[index].Live == 0)
-            {
+                count += HeadOf(leaf, index).At(main) is { IsTombstone: false } ? 1 : 0;
                 continue;
             }
 
-            if (!VisitNode(slots[index].Child, index == first ? start : default, range, skipsDeleted, ref visitor))
+            var slot = ((InnerNode)node).Slots[index];
+            var from = index == first ? start : default;
+            var to = index == last ? end : default;
+            var isKnown = from.IsEmpty && to.IsEmpty && slot.Child.LiveSince <= main;
+            count += isKnown ? slot.Live : CountIn(slot.Child, from, to, main);
+        }
+
+        return count;
+    }
+
+    private bool VisitNode<TVisitor>(
+        TreeNode node, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, Walk walk, ref TVisitor visitor)
+        where TVisitor : struct, IKeyVisitor, allows ref struct
+    {
+        var (first, last) = SlotsOf(node, start, end);
+        var leaf = node as LeafNode;
+        for (var index = walk.Step > 0 ? first : last; index >= first && index <= last; index += walk.Step)
+        {
+            if (leaf is not null)
+            {
+                if (!visitor.Visit(leaf.Slots[index].Key, HeadOf(leaf, index)))
+                {
+                    return false;
+                }
+
+                continue;
+            }
+
+            var slot = ((InnerNode)node).Slots[index];
+            if ((slot.Live > 0 || slot.Child.LiveSince > walk.LiveAt) && !VisitNode(
+                slot.Child, index == first ? start : default, index == last ? end : default, walk, ref visitor))
             {
                 return false;
             }
@@ -124,20 +162,6 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long revi
         return true;
     }
 
-    private bool VisitLeaf<TVisitor>(
-        LeafNode leaf, ReadOnlySpan<byte> start, KeyBounds range, ref TVisitor visitor)
-        where TVisitor : struct, IKeyVisitor, allows ref struct
-    {
-        var first = start.IsEmpty ? 0 : leaf.LowerBound(start);
-        var last = range.IsUnbounded ? leaf.Count : leaf.LowerBound(range.End);
-        for (var index = first; index < last; index++)
-        {
-            if (!visitor.Visit(leaf.Slots[index].Key, HeadOf(leaf, index)))
-            {
-                return false;
-            }
-        }
-
-        return last == leaf.Count;
-    }
+    /// <param name="LiveAt">Subtrees that have had no live key since this revision are skipped.</param>
+    private readonly record struct Walk(long LiveAt, int Step);
 }

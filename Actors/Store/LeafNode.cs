@@ -22,7 +22,14 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
 
     public override LeafNode Clone(long epoch)
     {
-        var copy = new LeafNode(epoch, Revisions) { Count = Count, Live = Live, Skip = Skip, Kept = Kept };
+        var copy = new LeafNode(epoch, Revisions)
+        {
+            Count = Count,
+            Live = Live,
+            LiveSince = LiveSince,
+            Skip = Skip,
+            Kept = Kept,
+        };
         Slots.CopyTo(copy.All);
         return copy;
     }
@@ -82,6 +89,7 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
         }
 
         Live += change.IsTombstone ? 0 : 1;
+        LiveSince = Math.Max(LiveSince, change.Main);
     }
 
     public void RemoveAt(int index)
@@ -99,6 +107,7 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
     {
         ref var slot = ref _slots[index];
         Live += (change.IsTombstone ? 0 : 1) - (slot.IsTombstone ? 0 : 1);
+        LiveSince = change.IsTombstone == slot.IsTombstone ? LiveSince : Math.Max(LiveSince, change.Main);
         slot.SetHead(Revisions.Add(change, slot.Head), change.IsTombstone);
         Kept++;
     }
@@ -142,6 +151,7 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
         Kept += right.Kept;
         Count += right.Count;
         Live += right.Live;
+        LiveSince = Math.Max(LiveSince, right.LiveSince);
         RecomputeDigest();
         Tidy();
     }
@@ -149,7 +159,7 @@ internal sealed class LeafNode(long epoch, RevisionList revisions) : TreeNode(ep
     /// <summary>Moves the slots from the index on into a new right neighbour.</summary>
     public LeafNode SplitAt(int index)
     {
-        var right = new LeafNode(Epoch, Revisions) { Count = Count - index };
+        var right = new LeafNode(Epoch, Revisions) { Count = Count - index, LiveSince = LiveSince };
         var moved = Slots[index..];
         moved.CopyTo(right.All);
         foreach (ref readonly var slot in moved)

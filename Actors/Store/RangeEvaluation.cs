@@ -36,7 +36,8 @@ internal static class RangeEvaluation
             return new RangeResult(currentRevision, [], More: false, Count(keys, range, revision, isLatest));
         }
 
-        var selects = SelectsAfterwards(request);
+        var descends = TakesLastKeys(request);
+        var selects = SelectsAfterwards(request) && !descends;
         if (range.IsSingle && !selects)
         {
             return One(keys, request, revision, currentRevision);
@@ -47,13 +48,10 @@ internal static class RangeEvaluation
             Nodes = new List<RevisionNode>(range.IsSingle ? 1 : 16),
             Revision = revision,
             Limit = CollectionLimit(request, selects),
-            CountsAll = !isLatest && !range.IsSingle,
         };
-        keys.Visit(range, ref collector, skipsDeleted: isLatest);
+        keys.Visit(range, ref collector, skipsDeleted: true, revision, descends);
         var nodes = collector.Nodes;
-        var count = !isLatest || range.IsSingle || !collector.IsCut
-            ? collector.Count
-            : keys.CountLive(range);
+        var count = collector.IsCut ? Count(keys, range, revision, isLatest) : nodes.Count;
         var more = collector.IsCut;
         if (selects)
         {
@@ -68,17 +66,12 @@ internal static class RangeEvaluation
         return new RangeResult(currentRevision, Records(nodes, request.KeysOnly), more, count);
     }
 
-    public static long Count(KeyTree keys, KeyBounds range, long revision, bool isLatest)
-    {
-        if (isLatest)
-        {
-            return keys.CountLive(range);
-        }
+    /// <summary>Whether the request wants the index's order backwards.</summary>
+    private static bool TakesLastKeys(RangeRequest request)
+        => request is { SortTarget: SortTarget.Key, SortOrder: SortOrder.Descend } && !HasFilters(request);
 
-        var counter = new Counter { Revision = revision };
-        keys.Visit(range, ref counter);
-        return counter.Count;
-    }
+    private static long Count(KeyTree keys, KeyBounds range, long revision, bool isLatest)
+        => isLatest ? keys.CountLive(range) : keys.CountAt(range, revision);
 
     private static RangeResult One(KeyTree keys, RangeRequest request, long revision, long currentRevision)
     {
@@ -130,27 +123,11 @@ internal static class RangeEvaluation
         return ImmutableCollectionsMarshal.AsImmutableArray(records);
     }
 
-    private struct Counter : IKeyVisitor
-    {
-        public long Revision;
-        public long Count;
-
-        public bool Visit(Bytes key, RevisionNode head)
-        {
-            Count += head.At(Revision) is { IsTombstone: false } ? 1 : 0;
-            return true;
-        }
-    }
-
     private struct Collector : IKeyVisitor
     {
         public List<RevisionNode> Nodes;
         public long Revision;
         public long Limit;
-        public long Count;
-
-        /// <summary>Whether to keep counting after the limit is reached.</summary>
-        public bool CountsAll;
 
         /// <summary>Whether there are keys beyond the limit.</summary>
         public bool IsCut;
@@ -162,7 +139,6 @@ internal static class RangeEvaluation
                 return true;
             }
 
-            Count++;
             if (Nodes.Count < Limit)
             {
                 Nodes.Add(node);
@@ -170,7 +146,7 @@ internal static class RangeEvaluation
             }
 
             IsCut = true;
-            return CountsAll;
+            return false;
         }
     }
 }

@@ -15,7 +15,7 @@ internal static class RangeHistory
     /// </summary>
     public static List<RevisionNode>? Find(KeyTree keys, KeyBounds range, long fromRevision, long toRevision)
     {
-        var collector = new Collector { Changes = [], From = fromRevision, To = toRevision };
+        var collector = new Collector { Changes = [], From = fromRevision, To = toRevision, KeysLeft = KeysMax };
         if (!TryVisit(keys, range, ref collector))
         {
             return null;
@@ -26,21 +26,21 @@ internal static class RangeHistory
     }
 
     /// <summary>Like <see cref="Find"/>, for the revision of the first change, or else the one after the last.</summary>
-    public static long? First(KeyTree keys, KeyBounds range, long fromRevision, long toRevision)
+    public static long? First(KeyTree keys, KeyBounds range, long fromRevision, long toRevision, long keysMax)
     {
-        var collector = new Collector { From = fromRevision, To = toRevision };
+        var collector = new Collector { From = fromRevision, To = toRevision, KeysLeft = keysMax };
         return TryVisit(keys, range, ref collector) ? collector.To + 1 : null;
     }
 
     private static bool TryVisit(KeyTree keys, KeyBounds range, ref Collector collector)
     {
-        if (keys.CountLive(range) > KeysMax)
+        if (keys.CountLive(range) > collector.KeysLeft)
         {
             return false;
         }
 
         keys.Visit(range, ref collector);
-        return collector.Keys <= KeysMax;
+        return collector.KeysLeft >= 0;
     }
 
     private struct Collector : IKeyVisitor
@@ -49,7 +49,7 @@ internal static class RangeHistory
         public List<RevisionNode>? Changes;
         public long From;
         public long To;
-        public int Keys;
+        public long KeysLeft;
 
         public bool Visit(Bytes key, RevisionNode head)
         {
@@ -64,7 +64,7 @@ internal static class RangeHistory
                 Changes.Add(change);
             }
 
-            return ++Keys <= KeysMax;
+            return --KeysLeft >= 0;
         }
     }
 }

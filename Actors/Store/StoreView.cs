@@ -129,7 +129,7 @@ public sealed class StoreView
         where TVisitor : struct, IKeyVisitor
     {
         CheckReadable(revision);
-        Keys.Visit(range, ref visitor, skipsDeleted: revision == Revision);
+        Keys.Visit(range, ref visitor, skipsDeleted: true, revision);
     }
 
     /// <summary>Evaluates a transaction that only reads. Throws <see cref="EtcdException"/> with FutureRev or Compacted.</summary>
@@ -182,10 +182,10 @@ public sealed class StoreView
 
     /// <summary>
     /// The first of these revisions that changed the range, or else the one after them; null if only
-    /// <see cref="Events"/> can tell.
+    /// <see cref="Events"/> can tell, as for a range of more keys than given.
     /// </summary>
-    internal long? FirstChangeOf(KeyBounds range, long fromRevision, long toRevision)
-        => fromRevision > CompactRevision ? RangeHistory.First(Keys, range, fromRevision, toRevision) : null;
+    internal long? FirstChangeOf(KeyBounds range, long fromRevision, long toRevision, long keysMax)
+        => fromRevision > CompactRevision ? RangeHistory.First(Keys, range, fromRevision, toRevision, keysMax) : null;
 
     /// <summary>
     /// The records that remain once the compaction has finished, in revision order: every change since the compact revision,

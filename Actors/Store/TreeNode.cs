@@ -19,6 +19,12 @@ internal abstract class TreeNode(long epoch)
     /// <summary>Keys below whose newest change is not a tombstone. Of a leaf, only the writer may read it.</summary>
     public int Live;
 
+    /// <summary>
+    /// No key below was created or deleted after this main revision, so <see cref="Live"/> holds from there on. That of
+    /// a leaf may have risen since a reader's tree was frozen.
+    /// </summary>
+    public long LiveSince;
+
     /// <summary>The most memory that a copy of this node may cease to share with it, apart from keys.</summary>
     public abstract long HeapBytes { get; }
 

@@ -11,10 +11,17 @@ internal static class WatchHistory
     /// <summary>The most revisions of a slice, so that other watchers get their turn.</summary>
     public const int SliceRevisions = 256;
 
+    /// <summary>Bounds a turn to a few milliseconds.</summary>
+    private const int SeekKeysMax = 1 << 17;
+
     /// <summary>Looks for the watcher's first event from one revision through another, and reads none.</summary>
-    public static Slice Seek(StoreView view, CreateWatch watch, long from, long until)
+    /// <param name="searched">The slices in which it has found none since its last event.</param>
+    public static Slice Seek(StoreView view, CreateWatch watch, long from, long until, int searched)
     {
-        if (view.FirstChangeOf(new KeyBounds(watch.Range.Start, watch.Range.End), from, until) is not { } first)
+        // The index answers in a step for each key, and the log in one for each change. Trying the index with a budget
+        // that doubles with the searched log costs at most a few times the cheaper of the two.
+        var keysMax = int.IsPow2(searched) ? Math.Min(4L * searched * SliceRevisions, SeekKeysMax) : RangeHistory.KeysMax;
+        if (view.FirstChangeOf(new(watch.Range.Start, watch.Range.End), from, until, keysMax) is not { } first)
         {
             return Read(view, held: null, watch, from, until, roomBytes: 0);
         }

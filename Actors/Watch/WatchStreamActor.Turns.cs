@@ -124,7 +124,8 @@ internal sealed partial class WatchStreamActor
             var room = sends && HasRoom(ResponseBytes) ? ResponseBytes : SmallResponseBytes;
             var slice = sends
                 ? WatchHistory.Read(view, _views.Held, watch, from, watcher.Until, room)
-                : WatchHistory.Seek(view, watch, from, watcher.Until);
+                : WatchHistory.Seek(view, watch, from, watcher.Until, watcher.Searched);
+            watcher.Searched = sends ? 0 : watcher.Searched + 1;
             if (!slice.Events.IsEmpty)
             {
                 watcher.RetryBudget?.Pass();

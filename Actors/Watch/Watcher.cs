@@ -29,6 +29,9 @@ internal sealed class Watcher(CreateWatch watch, long number)
     /// <summary>The mark that begins at <see cref="NextRevision"/>; null while it reads the store.</summary>
     public Mark? Mark { get; set; }
 
+    /// <summary>The slices of the store that it has searched since it last sent from there.</summary>
+    public int Searched { get; set; }
+
     public bool IsEnded { get; set; }
 
     /// <summary>The revision of the last event sent. Kept apart from the position, in order to check it.</summary>

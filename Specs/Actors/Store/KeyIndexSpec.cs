@@ -106,6 +106,50 @@ public class KeyIndexSpec
         Assert.All(views, old => Assert.True(old.Content == ContentOf(old.View), $"seed {seed}: the view at {old.View.Revision} changed"));
     }
 
+    [Theory]
+    [Seeds(3)]
+    public void Counts_and_pages_from_either_end_are_right_at_old_revisions_of_a_deep_tree(int seed)
+    {
+        const int Keys = 30_000;
+        var random = new Random(seed);
+        var store = new MvccStore(new MemorySegmentStorage(), new AllLeases(), Large);
+        var live = new SortedSet<string>(StringComparer.Ordinal);
+        var states = new List<(StoreView View, string[] Keys)>();
+        for (var round = 0; round < 12; round++)
+        {
+            var (start, width) = round == 0 ? (0, Keys) : (random.Next(Keys), 1 << random.Next(13));
+            var share = round == 0 ? 1 : random.Next(3) / 2.0;
+            foreach (var key in Enumerable.Range(start, width).OrderBy(_ => random.Next()))
+            {
+                Change(store, live, Name(key), random.NextDouble() < share);
+            }
+
+            states.Add((store.Publish(round, 1).View, [.. live]));
+            if (round == 8)
+            {
+                store.Compact(states[4].View.Revision);
+                store.CompactSlice(int.MaxValue);
+            }
+        }
+
+        for (var read = 0; read < 300; read++)
+        {
+            var at = random.Next(4, states.Count);
+            var (from, to) = (Name(random.Next(Keys)), Name(random.Next(Keys)));
+            string[] expected = [.. states[at].Keys.Where(
+                key => string.CompareOrdinal(key, from) >= 0 && string.CompareOrdinal(key, to) < 0)];
+            var order = random.Next(2) == 0 ? SortOrder.Descend : SortOrder.None;
+            var request = new RangeRequest { Key = from, RangeEnd = to, Limit = 3, SortOrder = order };
+
+            var page = states[random.Next(at, states.Count)].View.Range(request with { Revision = states[at].View.Revision });
+
+            Assert.Equal((seed, expected.Length, expected.Length > 3), (seed, (int)page.Count, page.More));
+            Assert.Equal(
+                (order == SortOrder.Descend ? Enumerable.Reverse(expected) : expected).Take(3),
+                page.Kvs.Select(static kv => System.Text.Encoding.UTF8.GetString(KeyValue.ParseKey(kv.Span))));
+        }
+    }
+
     [Fact]
     public void Old_view_reads_as_before_when_an_unchanged_leaf_takes_in_its_neighbour()
     {
