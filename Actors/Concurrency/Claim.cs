@@ -11,6 +11,9 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
     /// <summary>A revision at which the lease had the key.</summary>
     public long ConfirmedAt { get; init; } = FencingRevision;
 
+    /// <summary>The name of the key's <see cref="KeyQueue"/>; null for a lock that is a single key.</summary>
+    public Bytes? Queue { get; init; }
+
     /// <summary>
     /// Takes a lock that is a single key with its owner's name as the value, without waiting: the layout of Akka.Coordination leases.
     /// An owner takes the key over from its previous incarnation. From then on, the session ends if it loses the key.
@@ -70,8 +73,18 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
     public void Monitor(Session session)
     {
         session.Require(async cancellationToken => await ConfirmAsync(cancellationToken).ConfigureAwait(false) is not null);
+        LeaveWith(session);
         _ = WatchAsync(session);
     }
+
+    /// <summary>A key that was written without its lease keeps its place in the queue, and no revocation deletes it.</summary>
+    public void LeaveWith(Session session) => session.AfterRevocation = Queue is null ? null : async cancellationToken =>
+    {
+        if (await ConfirmAsync(cancellationToken).ConfigureAwait(false) is not null)
+        {
+            await ResignAsync(cancellationToken).ConfigureAwait(false);
+        }
+    };
 
     private async Task WatchAsync(Session session)
     {
@@ -102,7 +115,8 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
     private bool IsOwn(ReadOnlyMemory<byte> record)
     {
         var kv = KeyValue.Parse(record.Span);
-        return kv.Lease == Lease && kv.CreateRevision <= FencingRevision;
+        return kv.CreateRevision <= FencingRevision
+            && (kv.Lease == Lease || (kv.Lease.IsNone && Queue is { } name && Contenders.Includes(name, kv)));
     }
 
     private Task<TxnResult> IfQueuedAsync(RequestOp operation, CancellationToken cancellationToken) => Store.TxnAsync(

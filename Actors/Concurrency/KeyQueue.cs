@@ -35,6 +35,7 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
         {
             // The lease is the session's own, so an existing key comes from an earlier attempt of this request.
             var (claim, isFirst) = await JoinAsync(new PutRequest(KeyOf(name, session.Lease), value, session.Lease), [], waiting.Token).ConfigureAwait(false);
+            claim.LeaveWith(session);
             var held = isFirst ? claim : await WaitForTurnAsync(claim, waiting.Token).ConfigureAwait(false);
             held?.Monitor(session);
             return session.IsActive ? held : null;
@@ -57,7 +58,7 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
         var found = (await store.TxnAsync(join, cancellationToken).ConfigureAwait(false)).Responses;
         if (found[^1] is RangeResult { Kvs.IsEmpty: false })
         {
-            return new Claim(store, own.Key, session.Lease, FirstOf(found[^1]).CreateRevision);
+            return new Claim(store, own.Key, session.Lease, FirstOf(found[^1]).CreateRevision) { Queue = name };
         }
 
         if (IsContender(((RangeResult)found[0]).Kvs[0])
@@ -242,7 +243,7 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
             [.. ifPresent, new RangeRequest { Key = create.Key }, first]);
         var joined = await store.TxnAsync(join, cancellationToken).ConfigureAwait(false);
         var created = joined.Succeeded ? joined.Revision : FirstOf(joined.Responses[^2]).CreateRevision;
-        var claim = new Claim(store, create.Key, create.Lease, created) { ConfirmedAt = joined.Revision };
+        var claim = new Claim(store, create.Key, create.Lease, created) { ConfirmedAt = joined.Revision, Queue = name };
         return (claim, FirstOf(joined.Responses[^1]).CreateRevision == created);
     }
 

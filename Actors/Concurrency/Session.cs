@@ -44,6 +44,9 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>The store's revision when the lease was granted; 0 for a resumed lease.</summary>
     public long GrantRevision { get; private set; }
 
+    /// <summary>The last step of <see cref="CloseAsync"/>.</summary>
+    public Func<CancellationToken, Task>? AfterRevocation { get; set; }
+
     public TimeProvider Time => _options.Time;
 
     public SessionState State
@@ -150,6 +153,7 @@ internal sealed class Session : IAsyncDisposable
         await EndAsync(SessionState.Closed).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _running.WaitAsync(cancellationToken).ConfigureAwait(false);
         await _store.RevokeAsync(Lease, cancellationToken).ConfigureAwait(false);
+        await (AfterRevocation?.Invoke(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     /// <summary>Closes the session. Never throws: a lease that cannot be revoked expires.</summary>

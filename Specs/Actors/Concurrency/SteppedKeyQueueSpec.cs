@@ -46,6 +46,22 @@ public sealed class SteppedKeyQueueSpec
         Assert.Equal(holds, await TryAcquireAsync() is null);
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(0xa, false)]
+    public async Task Key_that_is_written_without_a_lease_stays_its_holders_and_goes_at_the_release(long lease, bool isKept)
+    {
+        _store.NextLease = 0x694d7a1c2e5b3f01;
+        var options = new SessionOptions(TimeProvider.System);
+        var session = await Session.OpenAsync(_store, TimeSpan.FromMinutes(10), options, CancellationToken.None);
+        var claim = (await Queue.AcquireAsync(session, "holder", CancellationToken.None))!;
+        _store.Apply(AppliedStore.Put(claim.Key.ToString(), "information", lease));
+
+        Assert.Equal(isKept, await claim.ConfirmAsync(CancellationToken.None) is not null);
+        await session.DisposeAsync();
+        Assert.Equal(isKept, (await Queue.LeaderAsync(CancellationToken.None)).Kvs.IsEmpty);
+    }
+
     [Fact]
     public async Task Contenders_keep_their_order_among_pages_of_data_despite_a_compaction()
     {
@@ -178,6 +194,8 @@ public sealed class SteppedKeyQueueSpec
         /// <summary>Whether the next read at a given revision is refused.</summary>
         public bool IsCompactedOnce { get; set; }
 
+        public long NextLease { get; set; } = 7;
+
         public List<string> Watched { get; } = [];
 
         /// <summary>The next watch ends after these writes. A watch without any is cancelled.</summary>
@@ -228,7 +246,7 @@ public sealed class SteppedKeyQueueSpec
         }
 
         public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-            => Task.FromResult((LeaseGrantResult)Apply(new LeaseGrantRequest(new LeaseId(7), ttlSeconds)));
+            => Task.FromResult((LeaseGrantResult)Apply(new LeaseGrantRequest(new LeaseId(NextLease), ttlSeconds)));
 
         public Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
             => Task.FromException<long>(new TimeoutException());
