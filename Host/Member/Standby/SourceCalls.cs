@@ -11,6 +11,9 @@ internal sealed class SourceCalls(IStandbyNode node, ISourceClient client)
 
     private volatile bool _mayResume;
 
+    /// <summary>The highest revision that this process has seen at the source, whatever its history was.</summary>
+    public long HighestRevision { get; private set; }
+
     /// <summary>A new leader checks once whether an earlier divergence still holds.</summary>
     public bool MayResume { get => _mayResume; set => _mayResume = value; }
 
@@ -37,6 +40,7 @@ internal sealed class SourceCalls(IStandbyNode node, ISourceClient client)
                 throw new StandbyException(OwnCluster.Refusal);
             }
 
+            HighestRevision = Math.Max(HighestRevision, header.Revision);
             var reason = state is null || state.Phase == StandbyPhase.Loading ? null
                 : header.ClusterId != state.SourceClusterId ? $"{OtherCluster} {header.ClusterId:x}, not {state.SourceClusterId:x}"
                 : header.Revision < revision ? $"the source is at revision {header.Revision}, behind this cluster's {revision}; it was restored or has lost data"

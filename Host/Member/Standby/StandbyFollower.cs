@@ -117,6 +117,9 @@ internal sealed partial class StandbyFollower
         }
     }
 
+    /// <inheritdoc cref="SourceCalls.HighestRevision"/>
+    public long HighestSourceRevision => _calls.HighestRevision;
+
     /// <summary>Reads the source's revision linearizably, and records its term if that has risen.</summary>
     public async Task<long> ReadSourceRevisionAsync(CancellationToken cancellationToken)
     {

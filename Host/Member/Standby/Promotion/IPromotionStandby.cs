@@ -9,6 +9,9 @@ internal interface IPromotionStandby
     /// <summary>The revision that this member has applied.</summary>
     long Revision { get; }
 
+    /// <inheritdoc cref="SourceCalls.HighestRevision"/>
+    long HighestSourceRevision { get; }
+
     bool IsAuthEnabled { get; }
 
     /// <summary>Why the standby could not accept writes once promoted, or cannot be trusted.</summary>

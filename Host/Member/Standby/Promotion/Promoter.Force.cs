@@ -62,7 +62,7 @@ internal sealed partial class Promoter
             return;
         }
 
-        if (await standby.ForceAsync(attempt, options.BumpRevision, cancellationToken).ConfigureAwait(false) is { Count: > 0 } unknown)
+        if (await standby.ForceAsync(attempt, BumpOf(state), cancellationToken).ConfigureAwait(false) is { Count: > 0 } unknown)
         {
             await client.ReportAsync(Kind.Warning, DescribeUnknownTtls(unknown)).ConfigureAwait(false);
         }
@@ -176,6 +176,12 @@ internal sealed partial class Promoter
         }
     }
 
+    // A restore or a forced start has raised the source's revision too. After a divergence, this member may have
+    // restarted since and not have seen by how much.
+    private long BumpOf(PromotionState state) => options.BumpRevision == 0 ? 0 : options.BumpRevision + Math.Max(
+        standby.HighestSourceRevision - standby.Revision,
+        state.Phase == StandbyPhase.Diverged ? options.BumpRevision : 0);
+
     private string DescribeLoss(PromotionState state)
     {
         string[] lines =
@@ -186,7 +192,7 @@ internal sealed partial class Promoter
             "a lease whose TTL has not been copied yet gets one hour, and is listed",
             "if the source returns, both sides accept writes",
             options.BumpRevision > 0
-                ? $"the revision rises by {options.BumpRevision} and the history is compacted, so that watchers reload and fencing tokens keep increasing"
+                ? $"the revision rises by {BumpOf(state)} and the history is compacted, so that watchers reload and fencing tokens keep increasing"
                 : "the lost revisions are used again, so watchers can miss events and fencing tokens can repeat",
             .. state.Phase == StandbyPhase.Diverged ? ["the standby has DIVERGED, so its data may differ from the source's"] : Array.Empty<string>(),
             .. state.Drained > 0 && state.Drained == standby.Revision

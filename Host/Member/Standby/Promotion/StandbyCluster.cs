@@ -17,6 +17,8 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
 
     public long Revision => node.View.Revision;
 
+    public long HighestSourceRevision => follower.HighestSourceRevision;
+
     public bool IsAuthEnabled => node.Auth.IsEnabled;
 
     // The note's first line is the drained revision, or 0 and the recorded attempts, which release 0.2.0 reads as no drain. URLs follow.

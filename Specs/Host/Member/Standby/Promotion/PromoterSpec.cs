@@ -267,6 +267,18 @@ public sealed class PromoterSpec
         Assert.False(model.IsSourceWritable);
     }
 
+    [Fact]
+    public async Task Force_raises_the_revision_above_that_of_a_source_which_was_restored()
+    {
+        var model = new PromotionModel { IsSourceRunning = false };
+        var run = new Run(model) { AtStopRequest = static () => { }, HighestSourceRevision = 3024 };
+        run.Options.Force = true;
+
+        Assert.Null(await run.PromoteAsync());
+
+        Assert.Equal(4024, model.StandbyRevision);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

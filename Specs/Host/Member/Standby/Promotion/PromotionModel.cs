@@ -143,6 +143,8 @@ internal sealed class PromotionModel
 
         public long Revision => model.StandbyRevision;
 
+        public long HighestSourceRevision { get; init; }
+
         public bool IsAuthEnabled => true;
 
         /// <summary>Returns the error message; null after a success.</summary>
