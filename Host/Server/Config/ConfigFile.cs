@@ -110,21 +110,41 @@ internal static class ConfigFile
         return given;
     }
 
-    // A section is not read if its heading is misspelled, indented or repeated. An anchor may be read elsewhere.
+    // A field is not read below a heading that is misspelled, indented or repeated. An anchor may be read elsewhere.
     private static void RefuseUnreadSections(
         string path, YamlFields root, IReadOnlyDictionary<string, FlagDefinition> flags)
     {
-        static IEnumerable<YamlField> Below(YamlField field) => (field.Value as YamlFields)?.Fields ?? [];
+        static IEnumerable<YamlField> Within(YamlField heading) => ((heading.Value as YamlFields)?.Fields ?? [])
+            .SelectMany(static field => InnerHeadings.Contains(field.Name.ToLowerInvariant()) ? Within(field) : [field]);
 
-        YamlField[] headings = [.. from one in FieldsOf(root) where Sections.ContainsKey(one.Name) select one.Field];
-        var read = headings.SelectMany(Below).ToHashSet<object>(ReferenceEqualityComparer.Instance);
-        var others = root.Fields.Concat(headings.SelectMany(Below))
-            .Where(static field => !InnerHeadings.Contains(field.Name, StringComparer.OrdinalIgnoreCase));
-        foreach (var field in others.SelectMany(Below).Where(field => !read.Contains(field)))
+        var read = FieldsOf(root).Where(static one => Sections.ContainsKey(one.Name))
+            .SelectMany(static one => Within(one.Field)).Concat(root.Fields)
+            .ToHashSet<object>(ReferenceEqualityComparer.Instance);
+        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
+        Search(root);
+
+        void Search(YamlValue value)
         {
-            RefuseProtection(path, field, flags);
+            foreach (var field in value is YamlFields mapping && seen.Add(value) ? mapping.Fields : [])
+            {
+                if (!read.Contains(field))
+                {
+                    RefuseProtection(path, field, flags);
+                }
+
+                Search(field.Value);
+            }
+
+            foreach (var item in value is YamlList list && seen.Add(value) ? list.Items : [])
+            {
+                Search(item);
+            }
         }
     }
+
+    // Whatever the case and the separators, as in client_cert_auth or clientCertAuth.
+    private static bool AreAlike(string one, string other)
+        => one.ToLowerInvariant().Where(char.IsLetterOrDigit).SequenceEqual(other.Where(char.IsLetterOrDigit));
 
     /// <param name="field">A field that is not read.</param>
     private static void RefuseProtection(
@@ -141,13 +161,13 @@ internal static class ConfigFile
         var places = (
             from section in Sections
             from one in section.Value
-            where one.Key == key || one.Value == key
+            where AreAlike(key, one.Key) || AreAlike(key, one.Value)
             select (Flag: one.Value, Text: $"as {one.Key}, indented below the only {section.Key}")).ToArray();
-        var name = places is [var first, ..] ? first.Flag : key;
+        var name = places is [var first, ..] ? first.Flag : flags.Keys.FirstOrDefault(one => AreAlike(key, one)) ?? key;
         if (flags.TryGetValue(name, out var flag) && flag.IsProtectedBy(value))
         {
             var advice = places.Length > 0 ? $"write it {string.Join(", or ", places.Select(static one => one.Text))}"
-                : flag.IsInEnvironment ? "write it without indentation"
+                : flag.IsInEnvironment ? $"write it as {name}, without indentation"
                 : "use trusted-ca-file and client-cert-auth in a section";
             throw new ConfigException(
                 $"{path}: line {field.Line}: the field {key} would not be enforced here: {advice}");

@@ -137,6 +137,10 @@ internal sealed class IneffectiveFlags
             tls is { TrustedAuthorities: null },
             "it needs --trusted-ca-file, because any CA of this machine could issue a client's certificate.",
             ["client-cert-auth", .. ClientRestrictions]);
+
+        // TLS for the metrics alone leaves the keys open.
+        var isPlain = ClientUrls.Length > 0 && !ClientUrls.Any(static url => url.IsTls);
+        Require(isPlain, plain, [.. authentication, .. ClientRestrictions]);
         WarnOfPlainUrls(tls, authentication, ClientUrls);
         Warn(
             ClientUrls.All(static url => url.IsTls) && _flags.Text("host-whitelist") != HttpAccess.Any,

@@ -62,7 +62,18 @@ internal sealed class YamlFile
     private YamlValue? ReadRoot()
     {
         _parser.Consume<StreamStart>();
-        return _parser.TryConsume<DocumentStart>(out _) ? ReadValue() : null;
+        var root = _parser.TryConsume<DocumentStart>(out _) ? ReadValue() : null;
+
+        // etcd ignores them, so two files that were concatenated would lose the settings of one without a word.
+        while (_parser.TryConsume<DocumentEnd>(out _) && _parser.TryConsume<DocumentStart>(out var start))
+        {
+            if (ReadValue() is not YamlScalar { IsNothing: true })
+            {
+                throw new YamlException(start.Start, start.End, "a second document would be ignored; remove this ---");
+            }
+        }
+
+        return root;
     }
 
     private YamlValue ReadValue()

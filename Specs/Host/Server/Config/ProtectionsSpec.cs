@@ -36,6 +36,12 @@ public sealed class ProtectionsSpec : IDisposable
         {
             AssertRefused($"--{name} {Refused}", () => Parse(file, new() { [flag.EnvironmentVariable] = value }));
         }
+
+        foreach (var spelling in new[] { name.Replace('-', '_'), name.Replace("-", "").ToUpperInvariant() })
+        {
+            var nested = Write($"etcd:\n  members:\n  - tls:\n      {spelling}: {value}");
+            AssertRefused(Refused, () => Parse($"--config-file={nested}"));
+        }
     }
 
     [Theory]
@@ -45,8 +51,17 @@ public sealed class ProtectionsSpec : IDisposable
     [InlineData("client-transport-security:\n  auth-file: users.json", 2)]
     [InlineData("client-transport-security:\n  peer-transport-security:\n    trusted-ca-file: ca", 3)]
     [InlineData("client-transport-security:\n  trusted-ca-file: ca\nclient-transport-security:\n  cert-file: c", 2)]
+    [InlineData("client-transport-security:\n  client_cert_auth: true", 2)]
+    [InlineData("etcd:\n  client-transport-security:\n    client-cert-auth: true", 3)]
     public void Field_in_the_wrong_place_is_refused_with_its_line(string yaml, int line)
         => AssertRefused($"line {line}: the field", () => Parse($"--config-file={Write(yaml)}"));
+
+    [Fact]
+    public void Second_document_is_refused_unless_it_is_empty()
+    {
+        AssertRefused("line 3: a second document", () => Parse($"--config-file={Write("---\nname: a\n---\nauth-file: f")}"));
+        Assert.Equal("a", Parse($"--config-file={Write("---\nname: a\n---\n# The end.\n")}").Text("name"));
+    }
 
     [Theory]
     [InlineData("--client-cert-auth=1 --trusted-ca-file=ca --client-cert-allowed-cn=b,a")]
@@ -69,6 +84,10 @@ public sealed class ProtectionsSpec : IDisposable
         $"{Client} --listen-metrics-urls=https://127.0.0.1:3 --client-cert-auth",
         "client-cert-auth",
         "needs --trusted-ca-file")]
+    [InlineData(
+        $"{Client} --listen-metrics-urls=https://127.0.0.1:3 --client-cert-auth --trusted-ca-file=ca",
+        "client-cert-auth",
+        "use https")]
     [InlineData($"{Peer} --peer-client-cert-auth --peer-trusted-ca-file=ca", "peer-client-cert-auth", "use https")]
     [InlineData($"{PeerHttps} {Peer} --peer-client-cert-auth", "peer-client-cert-auth", "needs --peer-trusted-ca-file")]
     [InlineData($"{PeerHttps} {Peer} --peer-cert-allowed-cn=m", "peer-cert-allowed-cn", "needs --peer-trusted-ca-file")]
