@@ -145,7 +145,7 @@ internal static class RpcDetails
             case Etcd.MoveLeaderRequest move: details.Add(("member_id", AuditRecord.Hex(move.TargetID))); break;
             case Etcd.AlarmRequest alarm: details.AddRange(("action", alarm.Action.ToString()), ("alarm", alarm.Alarm.ToString())); break;
             case Etcd.DowngradeRequest downgrade: details.Add(("action", downgrade.Action.ToString())); break;
-            case Etcd.AuthenticateRequest login: record.User = login.Name; break;
+            case Etcd.AuthenticateRequest login: record.User = WithoutPassword(login.Name); break;
             case Etcd.AuthUserAddRequest add: details.Add(("target_user", add.Name)); break;
             case Etcd.AuthUserDeleteRequest delete: details.Add(("target_user", delete.Name)); break;
             case Etcd.AuthUserChangePasswordRequest change: details.Add(("target_user", change.Name)); break;
@@ -177,4 +177,7 @@ internal static class RpcDetails
             default: break;
         }
     }
+
+    // With ETCDCTL_PASSWORD set, etcdctl sends all of --user NAME:PASSWORD as the name.
+    private static string WithoutPassword(string name) => name.Split(':', 2) is [var user, _] ? $"{user}:***" : name;
 }

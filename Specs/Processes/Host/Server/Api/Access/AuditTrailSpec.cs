@@ -75,12 +75,12 @@ public sealed class AuditTrailSpec
         await GuardedServer.EnableWithUserAsync(server.Channel);
         using var http = new HttpClient { BaseAddress = new Uri($"http://{server.Process.Endpoint}/v3/") };
         http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", (await GuardedServer.LoginAsync(server.Channel, "root", "root"))[0].Value);
-        (await http.PostAsync(new Uri("auth/authenticate", UriKind.Relative), new StringContent("""{"name":"eve"}"""))).Dispose();
+        (await http.PostAsync(new Uri("auth/authenticate", UriKind.Relative), new StringContent("""{"name":"eve:secret"}"""))).Dispose();
         (await http.PostAsync(new Uri("cluster/member/add", UriKind.Relative), new StringContent($$"""{"isLearner":true,"peerURLs":["http://127.0.0.1:{{FreePorts.Next()}}"]}"""))).Dispose();
 
         string[][] expected =
         [
-            ["Auth.UserGrantRole", "\"target_user\":\"u\",\"role\":\"r\""], ["enabled authentication"], ["failed to log in", "\"user\":\"eve\""],
+            ["Auth.UserGrantRole", "\"target_user\":\"u\",\"role\":\"r\""], ["enabled authentication"], ["failed to log in", "\"user\":\"eve:***\""],
             ["Cluster.MemberAdd", "\"user\":\"root\"", "member_id"],
         ];
         await Poll.UntilAsync("the log lines", Within, () => Task.FromResult(expected.All(parts => server.Process.Log.Split('\n')
