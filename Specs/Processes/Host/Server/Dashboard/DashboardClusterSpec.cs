@@ -73,8 +73,7 @@ public sealed class DashboardClusterSpec(Browser browser) : IClassFixture<Browse
         await Expect(row.GetByText("Follower")).ToBeVisibleAsync();
 
         await row.GetByRole(AriaRole.Button, new() { Name = "Remove second" }).ClickAsync();
-        await question.GetByRole(AriaRole.Textbox).FillAsync(settings.Name);
-        await ConfirmUntilAcceptedAsync(question, "Remove the member");
+        await ConfirmUntilAcceptedAsync(question, "Remove the member", settings.Name);
         await Expect(page.GetByText("1 of 1 voting member reachable.")).ToBeVisibleAsync();
 
         await page.Button("Add a member\u2026").ClickAsync();
@@ -84,16 +83,21 @@ public sealed class DashboardClusterSpec(Browser browser) : IClassFixture<Browse
         ILocator remove = page.GetByRole(AriaRole.Row, new() { Name = "not started yet" }).Locator("button.danger");
         string id = (await remove.GetAttributeAsync("aria-label"))!["Remove ".Length..];
         await remove.ClickAsync();
-        await question.GetByRole(AriaRole.Textbox).FillAsync(id);
-        await ConfirmUntilAcceptedAsync(question, "Remove the member");
+        await ConfirmUntilAcceptedAsync(question, "Remove the member", id);
         await Expect(page.GetByText($"{id} is removed", new() { Exact = true })).ToBeVisibleAsync();
     }
 
     /// <summary>Retries the dialog: the cluster rejects the change until the member has caught up and is healthy.</summary>
-    private static Task ConfirmUntilAcceptedAsync(ILocator question, string button) => Poll.UntilAsync($"the cluster to take \"{button}\"", AgreedWithin, async () =>
+    private static Task ConfirmUntilAcceptedAsync(ILocator question, string button, string? typed = null) => Poll.UntilAsync($"the cluster to take \"{button}\"", AgreedWithin, async () =>
     {
         try
         {
+            // The question is asked anew if a member was too slow for one of its two reads.
+            if (typed is not null)
+            {
+                await question.GetByRole(AriaRole.Textbox).FillAsync(typed, new() { Timeout = 1_000 });
+            }
+
             await question.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync(new() { Timeout = 1_000 });
         }
         catch (TimeoutException)
