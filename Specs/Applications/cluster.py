@@ -12,6 +12,7 @@ HOSTS = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
 ADDRESSES = [f"{host}:2379" for host in HOSTS]
 URLS = [f"https://{address}" for address in ADDRESSES]
 FRONT = "10.0.0.10"
+NAME = "etcd.internal"
 FIRST_GROUP = 5000
 
 # The caller's proxies and ETCD_ settings must not reach the programs.
@@ -77,7 +78,7 @@ class Cluster:
         self.addresses = [f"{FRONT}:2379"] if balancer else ADDRESSES[:len(self.hosts)]
         self.urls = [f"https://{address}" for address in self.addresses]
         members = (f"--member=m{n}={host}" for n, host in enumerate(self.hosts))
-        run(tools, "init", *members, *self.init_flags, f"--san={FRONT}", "--san=etcd.internal", "--out", self.folder)
+        run(tools, "init", *members, *self.init_flags, f"--san={FRONT}", f"--san={NAME}", "--out", self.folder)
         self.root = User("root", self.folder / "admin")
         run("ip", "link", "set", "lo", "up")
         for member, host in enumerate(self.hosts):
@@ -161,7 +162,7 @@ class Cluster:
 
     def _start_balancer(self):
         run("ip", "address", "add", f"{FRONT}/32", "dev", "lo")
-        run(self.tools, "init", "proxy", f"lb={FRONT}", "--out", self.folder)
+        run(self.tools, "init", "proxy", f"lb={FRONT}", f"--san={NAME}", "--out", self.folder)
         self.spawn(
             "balancer", Path(__file__).resolve().with_name("balancer.py"), self.balancer, f"--ours={self.tools}",
             f"--folder={self.folder}/clients/lb", f"--check={'/readyz' if self.server == self.tools else '/health'}")

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from applications import APPLICATIONS
 from balancer import ENDING_TLS, PASSING_TLS
-from cluster import HOSTS, Cluster, Failure, require, run
+from cluster import HOSTS, NAME, Cluster, Failure, require, run
 from every_request import check_requests
 from two_hosts import Pair, check_two_hosts
 
@@ -67,8 +67,12 @@ def parse_options():
 def check_libraries(cluster, names):
     """Each writes three values of 1 MB, reads them in one response, and watches their deletion with the old values."""
     user = cluster.add_user("library", "/large/", password_login=True)
-    host = cluster.addresses[0].partition(":")[0]
+    address = cluster.addresses[0].partition(":")[0]
+    (cluster.home / "hosts").write_text(f"{Path('/etc/hosts').read_text()}\n{address} {NAME}\n")
+    run("mount", "--no-mtab", "--bind", cluster.home / "hosts", "/etc/hosts")
     for name in names:
+        # Its gRPC sends the host as the TLS server name, for which Node.js refuses an address.
+        host = NAME if name == "node" else address
         printed = run(
             *LIBRARIES[name], host, user.ca, user.cert, user.key, user.name, user.password,
             env={"NODE_PATH": str(ROOT / ".cache/npm/node_modules")})
