@@ -111,7 +111,8 @@ public sealed class FrozenMemberSpec
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default).Unwrap();
-        if (await Task.WhenAny(run, Task.Delay(Within)) != run)
+        await ((Task)run).WaitAsync(Within).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!run.IsCompleted)
         {
             return $"{string.Join(' ', words)} does not end";
         }
