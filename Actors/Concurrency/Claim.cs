@@ -77,12 +77,12 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
         _ = WatchAsync(session);
     }
 
-    /// <summary>A key that was written without its lease keeps its place in the queue, and no revocation deletes it.</summary>
-    public void LeaveWith(Session session) => session.AfterRevocation = Queue is null ? null : async cancellationToken =>
+    /// <summary>A key that was written without its lease keeps its place, and no revocation deletes it.</summary>
+    public void LeaveWith(Session session) => session.AfterRevocation = Queue is null ? null : async token =>
     {
-        if (await ConfirmAsync(cancellationToken).ConfigureAwait(false) is not null)
+        if (await ConfirmAsync(token).ConfigureAwait(false) is not null)
         {
-            await ResignAsync(cancellationToken).ConfigureAwait(false);
+            await ResignAsync(token).ConfigureAwait(false);
         }
     };
 

@@ -65,7 +65,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long revi
         return Math.Max(0, end - Rank(range.Start));
     }
 
-    /// <summary>The same at an older revision. It reads only leaves in which a key was created or deleted since.</summary>
+    /// <summary>The same at an older revision. It reads only leaves that have gained or lost a key since.</summary>
     public int CountAt(KeyBounds range, long main) => range.IsSingle
         ? Find(range.Start)?.At(main) is { IsTombstone: false } ? 1 : 0
         : CountIn(root, range.Start, range.IsUnbounded ? default : range.End, main);

@@ -25,7 +25,7 @@ internal static class RangeHistory
         return collector.Changes;
     }
 
-    /// <summary>Like <see cref="Find"/>, for the revision of the first change, or else the one after the last.</summary>
+    /// <summary>Like <see cref="Find"/>, for the first revision with a change, or else the one after them.</summary>
     public static long? First(KeyTree keys, KeyBounds range, long fromRevision, long toRevision, long keysMax)
     {
         var collector = new Collector { From = fromRevision, To = toRevision, KeysLeft = keysMax };

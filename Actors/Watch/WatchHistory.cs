@@ -20,7 +20,9 @@ internal static class WatchHistory
     {
         // The index answers in a step for each key, and the log in one for each change. Trying the index with a budget
         // that doubles with the searched log costs at most a few times the cheaper of the two.
-        var keysMax = int.IsPow2(searched) ? Math.Min(4L * searched * SliceRevisions, SeekKeysMax) : RangeHistory.KeysMax;
+        var keysMax = int.IsPow2(searched)
+            ? Math.Min(4L * searched * SliceRevisions, SeekKeysMax)
+            : RangeHistory.KeysMax;
         if (view.FirstChangeOf(new(watch.Range.Start, watch.Range.End), from, until, keysMax) is not { } first)
         {
             return Read(view, held: null, watch, from, until, roomBytes: 0);

@@ -17,7 +17,7 @@ namespace ActorEtcd.Watch;
 /// ExpireCache       drops the events that nobody has fetched
 /// Terminated        forgets the stream's watchers
 /// </code>
-/// Invariant: each event of a watcher, from its start revision through the hub's revision, lies within one of its marks.
+/// Invariant: each event of a watcher, from its start through the hub's revision, lies within one of its marks.
 /// </summary>
 internal sealed class WatchHubActor : UntypedActor, IWithTimers
 {

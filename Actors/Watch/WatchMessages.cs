@@ -33,7 +33,7 @@ internal sealed record OpenWatchStream(IWatchSink Sink, Pending<IActorRef> Reply
 /// <summary>API layer to stream: cancels a watcher.</summary>
 internal sealed record CancelWatch(long WatchId) : INodeMessage;
 
-/// <summary>API layer to stream: requests a stream-wide progress notification, which is sent once no watcher is behind.</summary>
+/// <summary>API layer to stream: requests a stream-wide progress notification, once no watcher is behind.</summary>
 internal sealed record RequestProgress : INodeMessage
 {
     public static readonly RequestProgress Instance = new();
@@ -60,7 +60,7 @@ internal sealed record Wake : INodeMessage
     public static readonly Wake Instance = new();
 }
 
-/// <summary>Stream to itself: retry a read that hit a corrupt record, which may have been repaired, or found no index.</summary>
+/// <summary>Stream to itself: retry a read that hit a corrupt record, or a store without its index.</summary>
 internal sealed record ReadAgain(Watcher Watcher) : INodeMessage;
 
 /// <summary>Stream to itself: send periodic progress notifications to idle watchers that requested them.</summary>

@@ -150,7 +150,8 @@ internal sealed partial class WatchStreamActor
 
     private void Send(Watcher watcher, EventList events, long headerRevision)
     {
-        // AuthChanged may still be on its way. Users and roles are published before the view, so this check covers all its events.
+        // AuthChanged may still be on its way. Users and roles are published before the view,
+        // so this check covers all its events.
         if (watcher.Refusal != EtcdError.None)
         {
             _mayHaveRefused = true;

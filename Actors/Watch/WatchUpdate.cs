@@ -27,7 +27,7 @@ internal sealed record WatchUpdate(long WatchId, long HeaderRevision)
     /// <summary>Whether this response is a fragment that the next response continues.</summary>
     public bool Fragment { get; init; }
 
-    /// <summary>If non-zero, the client must get the response in <see cref="Fragments"/> of at most this size.</summary>
+    /// <summary>If non-zero, the client must get it in <see cref="Fragments"/> of at most this size.</summary>
     public int FragmentBytes { get; init; }
 
     public EventList Events { get; init; } = EventList.Empty;

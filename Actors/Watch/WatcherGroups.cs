@@ -3,8 +3,8 @@ using ActorEtcd.Store;
 
 namespace ActorEtcd.Watch;
 
-/// <summary>Finds the groups of watchers that a batch concerns, and builds their events. Only the hub uses it.</summary>
-/// <param name="bytesMax">The heap for the events of one batch. Groups that exceed it read theirs from the store.</param>
+/// <summary>Finds the groups that a batch concerns, and builds their events. Only the hub uses it.</summary>
+/// <param name="bytesMax">The heap for the events of one batch. Groups beyond it read the store.</param>
 internal sealed class WatcherGroups(long bytesMax)
 {
     private readonly WatcherIndex<List<WatcherGroup>> _index = new();

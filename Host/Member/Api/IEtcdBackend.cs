@@ -32,7 +32,8 @@ internal interface IEtcdBackend : ILeaseStore, IStoreSpace
     /// <param name="fromRevision">The first revision; 0 for the one after the first <see cref="KnownRevision"/>.</param>
     /// <param name="withPrevious">Whether events include the previous record.</param>
     /// <param name="cancellationToken">Ends the watch.</param>
-    IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(WatchRange range, long fromRevision, bool withPrevious, CancellationToken cancellationToken);
+    IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
+        WatchRange range, long fromRevision, bool withPrevious, CancellationToken cancellationToken);
 
     /// <returns>The number of keys that have the lease; null if it does not exist.</returns>
     Task<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken);

@@ -115,7 +115,9 @@ internal static class ConfigFile
         string path, YamlFields root, IReadOnlyDictionary<string, FlagDefinition> flags)
     {
         static IEnumerable<YamlField> Within(YamlField heading) => ((heading.Value as YamlFields)?.Fields ?? [])
-            .SelectMany(static field => InnerHeadings.Contains(field.Name.ToLowerInvariant()) ? Within(field) : [field]);
+            .SelectMany(static field => InnerHeadings.Contains(field.Name.ToLowerInvariant())
+                ? Within(field)
+                : [field]);
 
         var read = FieldsOf(root).Where(static one => Sections.ContainsKey(one.Name))
             .SelectMany(static one => Within(one.Field)).Concat(root.Fields)

@@ -49,7 +49,7 @@ public sealed class SteppedKeyQueueSpec
     [Theory]
     [InlineData(0, true)]
     [InlineData(0xa, false)]
-    public async Task Key_that_is_written_without_a_lease_stays_its_holders_and_goes_at_the_release(long lease, bool isKept)
+    public async Task Key_written_without_a_lease_stays_its_holders_and_goes_at_the_release(long lease, bool isKept)
     {
         _store.NextLease = 0x694d7a1c2e5b3f01;
         var options = new SessionOptions(TimeProvider.System);

@@ -141,7 +141,8 @@ public class KeyIndexSpec
             var order = random.Next(2) == 0 ? SortOrder.Descend : SortOrder.None;
             var request = new RangeRequest { Key = from, RangeEnd = to, Limit = 3, SortOrder = order };
 
-            var page = states[random.Next(at, states.Count)].View.Range(request with { Revision = states[at].View.Revision });
+            var reader = states[random.Next(at, states.Count)].View;
+            var page = reader.Range(request with { Revision = states[at].View.Revision });
 
             Assert.Equal((seed, expected.Length, expected.Length > 3), (seed, (int)page.Count, page.More));
             Assert.Equal(

@@ -32,7 +32,9 @@ public sealed class LargeRevisionSpec : SteppedWatchSpecBase
         Assert.All(Deleted, deleted =>
         {
             Assert.Equal(KeyValueEncoding.EncodeDeletion(deleted.Key.Span, 4), deleted.Kv.ToArray());
-            Assert.True(withPrevKv ? KeyValue.Parse(deleted.PrevKv.Span).Value.SequenceEqual(deleted.Key.Span) : deleted.PrevKv.IsEmpty);
+            Assert.True(withPrevKv
+                ? KeyValue.Parse(deleted.PrevKv.Span).Value.SequenceEqual(deleted.Key.Span)
+                : deleted.PrevKv.IsEmpty);
         });
     }
 

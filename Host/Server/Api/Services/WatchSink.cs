@@ -12,7 +12,8 @@ namespace ActorEtcd.Host.Server.Api.Services;
 /// </summary>
 /// <param name="pendingEvents">Counts the events that are in the queue.</param>
 /// <param name="account">The budget of the client's connection.</param>
-internal sealed class WatchSink(Gauge? pendingEvents = null, ClientAccount? account = null) : IWatchSink, IWatcherObserver
+internal sealed class WatchSink(Gauge? pendingEvents = null, ClientAccount? account = null)
+    : IWatchSink, IWatcherObserver
 {
     private const long HighBytes = 4 * 1024 * 1024;
     private const long LowBytes = 1024 * 1024;
@@ -60,7 +61,8 @@ internal sealed class WatchSink(Gauge? pendingEvents = null, ClientAccount? acco
             _heapBytes += update.HeapBytes;
             if (!_charge.TrySetSpare(_heldBytes))
             {
-                // Records are the store's memory, and pausing stops more from coming. Other responses keep coming with requests.
+                // Records are the store's memory, and pausing stops more from coming.
+                // Other responses keep coming with requests.
                 _resumeAt = 0;
                 _charge.Set(Math.Max(_charge.Bytes, _heapBytes));
             }

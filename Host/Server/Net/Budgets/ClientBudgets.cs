@@ -120,10 +120,11 @@ internal sealed class ClientBudgets
         }
 
         bool isUnderPressure = Used[ClientResource.BufferedBytes] > BufferedBytesMax / 2;
+        var deadlines = isUnderPressure ? ClientDeadlines.UnderPressure : ClientDeadlines.Normal;
         long excess = accounts.Length - (Limits.Connections * 3 / 4);
         foreach (ClientAccount account in accounts)
         {
-            account.Connection?.CheckDeadlines(isUnderPressure ? ClientDeadlines.UnderPressure : ClientDeadlines.Normal);
+            account.Connection?.CheckDeadlines(deadlines);
             bool isIdle = account.CountIdleSecond() > ClientDeadlines.Idle;
             if (isIdle && excess-- > 0)
             {

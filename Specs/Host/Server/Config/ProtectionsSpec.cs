@@ -59,7 +59,8 @@ public sealed class ProtectionsSpec : IDisposable
     [Fact]
     public void Second_document_is_refused_unless_it_is_empty()
     {
-        AssertRefused("line 3: a second document", () => Parse($"--config-file={Write("---\nname: a\n---\nauth-file: f")}"));
+        var joined = Write("---\nname: a\n---\nauth-file: f");
+        AssertRefused("line 3: a second document", () => Parse($"--config-file={joined}"));
         Assert.Equal("a", Parse($"--config-file={Write("---\nname: a\n---\n# The end.\n")}").Text("name"));
     }
 

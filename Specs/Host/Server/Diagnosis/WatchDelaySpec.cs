@@ -52,5 +52,5 @@ public sealed class WatchDelaySpec
     }
 
     private static WatchUpdate EventAt(long revision)
-        => new(0, revision) { Events = EventList.Of(new WatchEvent(revision, IsDelete: false, "key", Kv: default, PrevKv: default)) };
+        => new(0, revision) { Events = EventList.Of(new WatchEvent(revision, false, "key", default, default)) };
 }

@@ -383,7 +383,7 @@ public sealed class BudgetedListenerSpec : IAsyncLifetime
     {
         Header = default,
         WatchId = 1,
-        Events = record.Length == 0 ? EventList.Empty : EventList.Of(new WatchEvent(1, false, default, record, default)),
+        Events = EventList.Of(record.Length == 0 ? [] : [new WatchEvent(1, false, default, record, default)]),
     };
 
     private static IEnumerable<int> Ids(int count) => Enumerable.Range(0, count).Select(static at => (2 * at) + 1);
