@@ -99,13 +99,14 @@ public sealed class LockLossSpec : IDisposable
         Assert.Equal(("/akka/leases/job", $"job/{keys[1].Lease}"), (keys[0].Key.ToString(), keys[1].Key.ToString()));
         Assert.Equal((keys[0].ModRevision, keys[1].CreateRevision), (lease.FencingRevision!.Value, held.FencingRevision));
 
+        await using var other = await etcd.GrantLeaseAsync(LongTtl);
         foreach (var key in keys)
         {
             Task taking = how switch
             {
                 "delete" => etcd.DeleteAsync(key.Key),
                 "revoke" => (await etcd.Node).LeaseRevokeAsync(key.Lease, Credentials.Internal).AsTask(),
-                _ => etcd.PutAsync(key.Key, key.Value),
+                _ => etcd.PutAsync(key.Key, key.Value, key.Key == held.Key ? other.Id : LeaseId.None),
             };
             await taking;
         }
