@@ -77,8 +77,9 @@ public sealed class ReadAdmissionSpec : LongTimeoutTestKit
         var page = All with { Limit = 500, SortOrder = SortOrder.Ascend };
 
         Assert.Equal(500, (await node.RangeAsync(page, default, Gone)).Kvs.Length);
+        Assert.True((await node.RangeAsync(page with { SortOrder = SortOrder.Descend }, default, Gone)).More);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => node.RangeAsync(page with { SortOrder = SortOrder.Descend }, default, Gone).AsTask());
+            () => node.RangeAsync(page with { SortTarget = SortTarget.Mod }, default, Gone).AsTask());
     }
 
     [Fact]
@@ -136,7 +137,8 @@ public sealed class ReadAdmissionSpec : LongTimeoutTestKit
         var caller = new Charged();
 
         await node.RangeAsync(All, default, caller);
-        await node.RangeAsync(All with { Limit = 3, SortOrder = SortOrder.Descend }, default, caller);
+        await node.RangeAsync(All with { Limit = 3, SortOrder = SortOrder.Descend, SortTarget = SortTarget.Mod },
+            default, caller);
         await node.RangeAsync(All with { MinModRevision = long.MaxValue }, default, caller);
         await node.RangeAsync(All with { Revision = 1 }, default, caller);
 
