@@ -212,7 +212,7 @@ internal sealed class WatchHubActor : UntypedActor, IWithTimers
             _awaiting.RemoveAll(WakeIfReached);
         }
 
-        SetTimer();
+        ScheduleExpiry();
     }
 
     private bool WakeIfReached(HubStream stream)
@@ -230,10 +230,10 @@ internal sealed class WatchHubActor : UntypedActor, IWithTimers
     {
         _isTimerSet = false;
         _cache.Expire();
-        SetTimer();
+        ScheduleExpiry();
     }
 
-    private void SetTimer()
+    private void ScheduleExpiry()
     {
         if (!_isTimerSet && !_cache.IsEmpty)
         {
