@@ -5,6 +5,7 @@ import { beforeEach, test } from 'node:test';
 import { page, refusal, serve, serveWatches } from './browser.js';
 
 const { Feed } = await page('feed');
+const { signIn } = await page('api');
 
 let [store, sockets, heard, leaving, feed] = [];
 
@@ -67,4 +68,11 @@ test('Lost_quorum_is_a_failure_although_the_watch_is_open', async () => {
 test('Page_that_is_left_closes_its_watch', () => {
   leaving.abort();
   assert.equal(open(), 0);
+});
+
+test('Watch_of_the_last_user_ends_at_a_sign_in_and_continues_as_the_new_one', async () => {
+  await signIn('bob', 'pw');
+  assert.equal(open(), 0);
+  await feed.check();
+  assert.deepEqual([starts(), open()], [[11, 11], 1]);
 });

@@ -30,7 +30,7 @@ export class ApiError extends Error {
 export const refusesToken = text =>
   /user name is empty|invalid auth token|auth: revision|revision of auth store/.test(text);
 
-/** Fires 'change' when the user signs in or out. */
+/** Fires 'change' when the user signs in or out, and 'refused' when the cluster no longer takes the token. */
 export const account = new EventTarget();
 
 export const userName = () => session?.name ?? null;
@@ -77,6 +77,7 @@ async function asUser(call, isRepeated = true) {
 }
 
 async function replace(refused) {
+  account.dispatchEvent(new Event('refused'));
   if (refused && !await hasUsers() && session === refused) {
     signOut();
   }

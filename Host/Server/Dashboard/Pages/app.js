@@ -164,6 +164,15 @@ document.querySelector('.skip').addEventListener('click', event => {
 window.addEventListener('hashchange', navigate);
 window.addEventListener('beforeunload', event => hasUnsavedText() && event.preventDefault());
 account.addEventListener('change', tools);
+
+// What the page has read was for the last user.
+let reader = userName();
+account.addEventListener('change', () => {
+  if (reader && userName() && userName() !== reader && !hasUnsavedText()) {
+    open();
+  }
+  reader = userName();
+});
 setPrompt(askForUser);
 tools();
 await open();

@@ -10,6 +10,7 @@ const advice = [
   [/authentication failed/, () => 'Check the name and the password.'],
   [/no leader/, () => 'The cluster has no leader, so reads and writes fail. Start enough members to restore quorum.'],
   [/database space exceeded/, () => 'The storage quota is exceeded, or a standby has fenced the cluster. The Cluster page says which, and what to do.'],
+  [/Compare failed/, () => 'Another client has changed the key. Copy any text that you need, and begin again.'],
   [/has been compacted/, () => 'This revision is no longer available. Choose a newer one.'],
   [/too many requests|too many/, () => 'The server is overloaded. Try again in a moment.'],
   [/timed out|deadline/i, () => 'The request timed out; see the Cluster page for health.'],

@@ -1,6 +1,6 @@
 // A watch that survives restarts, sign-ins and compactions: every change is delivered once, or lies in a reported gap.
 
-import { openWatch, v3 } from './api.js';
+import { account, openWatch, v3 } from './api.js';
 
 export class Feed {
   #range;
@@ -18,6 +18,9 @@ export class Feed {
   constructor(range, signal, listener, position = null) {
     [this.#range, this.#signal, this.#listener, this.#position] = [range, signal, listener, position];
     signal.addEventListener('abort', () => this.close(), { once: true });
+
+    // An open watch outlasts its token, and would show the next user what only the last one may read.
+    ['change', 'refused'].forEach(name => account.addEventListener(name, () => this.close(), { signal }));
   }
 
   /** Resolves if changes can arrive now, and opens the watch if necessary. Call it periodically, one at a time. */

@@ -85,16 +85,16 @@ async function renew(ID) {
   }
 }
 
-export async function revoke(ID) {
+export async function revoke(ID, readWarning = async () => null) {
   const read = async () => {
     const lease = await timeToLive(ID);
-    return isAlive({ lease }) ? keysOf(lease).map(show) : null;
+    return { keys: isAlive({ lease }) ? keysOf(lease).map(show) : null, warning: await readWarning() };
   };
-  const answer = await actOn(read, keys => !keys ? { title: `The lease ${hex(ID)} no longer exists` } : {
+  const answer = await actOn(read, ({ keys, warning }) => !keys ? { title: `The lease ${hex(ID)} no longer exists` } : {
     title: `Revoke the lease ${hex(ID)}`,
     about: keys.length === 0 ? 'No keys are attached to this lease.'
       : [h('p', null, `${many(keys.length, 'key')} will be deleted, releasing any locks held with this lease:`),
-        sample(keys)],
+        sample(keys), warning && h('p.verdict.warn', null, warning)],
     confirm: 'Revoke',
     danger: true,
     run: () => v3Now('lease/revoke', { ID }),

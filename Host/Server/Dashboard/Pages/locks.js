@@ -64,6 +64,17 @@ function groupsOf(places) {
   return [...groups.values()].map(({ name, places: queue }) => ({ name, queue: queue.sort((a, b) => Number(BigInt(a.kv.create_revision) - BigInt(b.kv.create_revision))) }));
 }
 
+/** Says if a waiter has become the holder, because those before it are gone. */
+export async function warningFor(earlier) {
+  if (earlier.length === 0) {
+    return null;
+  }
+  const kvs = earlier.slice(-keysAtOnce).map(({ kv }) => kv);
+  const { responses } = await v3('kv/txn', { success: kvs.map(({ key }) => ({ request_range: { key } })) });
+  const waits = kvs.some((kv, i) => responses[i].response_range.kvs?.[0].create_revision === kv.create_revision);
+  return waits ? null : 'It may no longer wait, but hold the lock or lead.';
+}
+
 function group({ name, queue }) {
   const isElection = queue.some(({ kv }) => kv.value);
   return h('section.card', { 'data-key': toBase64(name) },
@@ -72,5 +83,6 @@ function group({ name, queue }) {
       h(`span.badge${i === 0 ? '.good' : ''}`, null, i > 0 ? 'waiting' : isElection ? 'leader' : 'lock holder'), ' ',
       kv.value && h('strong', null, stored(show(fromBase64(kv.value).subarray(0, 200)))), ' ',
       link(`lease ${hex(ID)}`, to('leases', { id: hex(ID) })), h('span.note', null, ` expires in ${span(ttl)} unless renewed `),
-      button(i === 0 ? 'Force release\u2026' : 'Remove waiter\u2026', () => revoke(ID), { kind: 'danger' })))));
+      button(i === 0 ? 'Force release\u2026' : 'Remove waiter\u2026',
+        () => revoke(ID, () => warningFor(queue.slice(0, i))), { kind: 'danger' })))));
 }

@@ -1,12 +1,14 @@
 // The v2 keys page, for clusters that serve the v2 API. Its keyspace is separate from v3's.
 
-import { v2 } from './api.js';
+import { ApiError, v2 } from './api.js';
 import { act, actOn } from './dialog.js';
 import { add, button, h, link, notice, sample, stored } from './dom.js';
 import { withEndingsOf } from './draft.js';
 import { count, many, moment, size } from './format.js';
 import { go, to } from './links.js';
 import { readAt } from './refresh.js';
+
+const directoryNotEmpty = 108;
 
 const get = async (path, fields) => (await v2('GET', path, { sorted: 'true', quorum: 'true', ...fields })).node;
 
@@ -76,7 +78,10 @@ export async function rewrite({ key, value, modifiedIndex }, edited) {
   return v2('PUT', key, { value: withEndingsOf(value, edited), prevIndex: modifiedIndex, ...expiry });
 }
 
-const edit = path => change(actOn(() => get(path), node => ({
+const edit = path => change(actOn(() => get(path), node => node.value.includes('\ufffd') ? {
+  title: 'This value cannot be edited here',
+  about: 'The v2 API replaces bytes that are not UTF-8 when it is read, so saving could change them.',
+} : ({
   title: 'Edit',
   about: 'Saving fails if another client has modified the key.',
   fields: [{ name: 'value', label: 'Value', type: 'textarea', value: node.value }],
@@ -85,16 +90,30 @@ const edit = path => change(actOn(() => get(path), node => ({
   run: ({ value }) => rewrite(node, value),
 })), path);
 
-const leavesOf = ({ dir, nodes = [], key, modifiedIndex }) => dir ? nodes.flatMap(leavesOf) : [{ key, modifiedIndex }];
+const leavesOf = ({ dir, nodes = [], key }) => dir ? nodes.flatMap(leavesOf) : [key];
 
-const remove = path => change(actOn(async () => leavesOf(await get(path, { recursive: 'true' })), leaves => ({
+/** A recursive delete would also take the keys that no listing shows, so each is deleted by itself. */
+export async function removeListed({ dir, nodes = [], key, modifiedIndex }) {
+  for (const node of nodes) {
+    await removeListed(node);
+  }
+  await v2('DELETE', key, dir ? { dir: 'true' } : { prevIndex: modifiedIndex }).catch(failure => {
+    throw failure.code !== directoryNotEmpty ? failure : new ApiError(
+      `${key} stays, because it has new keys, or hidden ones whose names begin with _`, failure.code, failure.status);
+  });
+}
+
+const withoutTimes = ({ dir, nodes, key, modifiedIndex }) =>
+  ({ dir, key, modifiedIndex, nodes: nodes?.map(withoutTimes) });
+
+const remove = path => change(actOn(async () => withoutTimes(await get(path, { recursive: 'true' })), node => ({
   title: `Delete ${path}`,
   about: [
-    h('p', null, `${many(leaves.length, 'key')} will be deleted. The v2 API keeps no history to restore a value from.`),
-    sample(leaves.map(({ key }) => key)),
+    h('p', null, `${many(leavesOf(node).length, 'key')} will be deleted. `,
+      'The v2 API keeps no history to restore a value from.'),
+    sample(leavesOf(node)),
   ],
   confirm: 'Delete',
   danger: true,
-  run: () => v2('DELETE', path,
-    leaves[0]?.key === path ? { prevIndex: leaves[0].modifiedIndex } : { recursive: 'true' }),
+  run: () => removeListed(node),
 })), path.replace(/\/[^/]*$/, '') || '/');
