@@ -119,7 +119,11 @@ internal sealed class EtcdWalFile : IDisposable
             switch (reader.Field)
             {
                 case 1: type = reader.Int64(); break;
-                case 2: crc = (uint)reader.UInt64(); break;
+                case 2:
+                    crc = reader.UInt64() is <= uint.MaxValue and var number
+                        ? (uint)number
+                        : throw new MalformedMessageException("the checksum of a log record has more than 32 bits");
+                    break;
                 case 3: data = reader.Bytes(); break;
                 default: throw new MalformedMessageException($"unexpected field {reader.Field} in a log record");
             }
