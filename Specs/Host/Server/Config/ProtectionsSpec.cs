@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Server.Config;
+using ActorEtcd.Host.Server.Startup;
 using ActorEtcd.Specs.Support;
 using Xunit;
 
@@ -55,6 +56,17 @@ public sealed class ProtectionsSpec : IDisposable
     [InlineData("etcd:\n  client-transport-security:\n    client-cert-auth: true", 3)]
     public void Field_in_the_wrong_place_is_refused_with_its_line(string yaml, int line)
         => AssertRefused($"line {line}: the field", () => Parse($"--config-file={Write(yaml)}"));
+
+    [Fact]
+    public void First_start_with_an_empty_file_is_refused()
+    {
+        var file = Write("# generated\n");
+        var settings = ServerStartup.SettingsOf(ServerOptionsReader.Read(Parse($"--config-file={file}")));
+
+        var refusal = Assert.Throws<ConfigException>(settings.CheckInitialCluster!);
+
+        Assert.Contains($"{file} has no settings", refusal.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Second_document_is_refused_unless_it_is_empty()

@@ -70,19 +70,6 @@ public sealed class RefusalSpec
     }
 
     [Fact]
-    public async Task First_start_with_an_empty_configuration_file_is_refused()
-    {
-        using var dir = new TempDir();
-        string file = Path.Combine(dir.Path, "etcd.yaml");
-        await File.WriteAllTextAsync(file, "# generated\n");
-
-        await using var run = ServerRun.Start([$"--config-file={file}"], workingDirectory: dir.Path);
-
-        Assert.Equal(1, await run.ExitCodeAsync());
-        Assert.Contains($"{file} has no settings", run.Errors[^1], StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Data_of_a_running_server_is_refused()
     {
         using var node = new Node();
