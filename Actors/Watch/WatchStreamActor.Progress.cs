@@ -19,7 +19,8 @@ internal sealed partial class WatchStreamActor
 
     private void ReportProgress()
     {
-        if (_isPaused)
+        // Without watchers each request gets its response, so a client that reads none is soon no longer read.
+        if (_isPaused && _watchers.Count > 0)
         {
             return;
         }

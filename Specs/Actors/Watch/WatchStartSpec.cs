@@ -86,6 +86,16 @@ public sealed class WatchStartSpec : SteppedWatchSpecBase
     }
 
     [Fact]
+    public void Stream_without_watchers_responds_to_each_request_even_in_a_pause()
+    {
+        Pause();
+        Stream.Tell(RequestProgress.Instance);
+        Stream.Tell(RequestProgress.Instance);
+
+        Assert.Equal(2, Progress().Length);
+    }
+
+    [Fact]
     public void Progress_waits_for_a_watcher_that_the_hub_has_not_heard_of()
     {
         var (slowHub, sink) = (CreateTestProbe(), new RecordingSink());
