@@ -60,6 +60,12 @@ internal sealed class SourceCalls(IStandbyNode node, ISourceClient client)
         }
     }
 
+    /// <summary>Only updates <see cref="HighestRevision"/>, so it accepts a source with another history.</summary>
+    public Task ObserveAsync(CancellationToken cancellationToken) => SourceMember.AttemptAsync(
+        client,
+        source => Task.FromResult(HighestRevision = Math.Max(HighestRevision, source.Header.Revision)),
+        cancellationToken);
+
     public async Task DivergeAsync(string reason, CancellationToken cancellationToken)
     {
         _mayResume = false;

@@ -120,6 +120,9 @@ internal sealed partial class StandbyFollower
     /// <inheritdoc cref="SourceCalls.HighestRevision"/>
     public long HighestSourceRevision => _calls.HighestRevision;
 
+    /// <inheritdoc cref="SourceCalls.ObserveAsync"/>
+    public Task ObserveSourceAsync(CancellationToken cancellationToken) => _calls.ObserveAsync(cancellationToken);
+
     /// <summary>Reads the source's revision linearizably, and records its term if that has risen.</summary>
     public async Task<long> ReadSourceRevisionAsync(CancellationToken cancellationToken)
     {

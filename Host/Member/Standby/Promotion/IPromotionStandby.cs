@@ -20,6 +20,9 @@ internal interface IPromotionStandby
     /// <summary>A linearizable read.</summary>
     Task<PromotionState> ReadAsync(CancellationToken cancellationToken);
 
+    /// <summary>Brings <see cref="HighestSourceRevision"/> up to date, whatever the source's history is.</summary>
+    Task ObserveSourceAsync(CancellationToken cancellationToken);
+
     /// <summary>Starts an attempt, which replaces any other and keeps it recorded. Never repeated, because a late duplicate would revive an aborted attempt.</summary>
     Task BeginAsync(ulong attempt, IReadOnlyList<string> sourceUrls, CancellationToken cancellationToken);
 

@@ -18,6 +18,13 @@ internal sealed partial class Promoter
             await client.ReportAsync(Kind.Warning, $"--force overrides these checks:{obstacles}").ConfigureAwait(false);
         }
 
+        if (state.Phase == StandbyPhase.Diverged)
+        {
+            // It has stopped reading its source, which may have been restored again since.
+            await TryAsync("read the source's revision", standby.ObserveSourceAsync, cancellationToken)
+                .ConfigureAwait(false);
+        }
+
         if (!await ConfirmAsync(DescribeLoss(state)).ConfigureAwait(false))
         {
             return;
@@ -176,8 +183,8 @@ internal sealed partial class Promoter
         }
     }
 
-    // A restore or a forced start has raised the source's revision too. After a divergence, this member may have
-    // restarted since and not have seen by how much.
+    // A restore or a forced start has raised the source's revision too. After a divergence, the source may be gone
+    // before this process has seen by how much.
     private long BumpOf(PromotionState state) => options.BumpRevision == 0 ? 0 : options.BumpRevision + Math.Max(
         standby.HighestSourceRevision - standby.Revision,
         state.Phase == StandbyPhase.Diverged ? options.BumpRevision : 0);

@@ -55,6 +55,9 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
         return StateOf(node.Standby);
     }
 
+    public Task ObserveSourceAsync(CancellationToken cancellationToken)
+        => RetryAsync(() => follower.ObserveSourceAsync(cancellationToken), cancellationToken);
+
     public Task BeginAsync(ulong attempt, IReadOnlyList<string> sourceUrls, CancellationToken cancellationToken)
         => SubmitAsync(BeginningOf(attempt, sourceUrls), cancellationToken, isRepeatable: false);
 

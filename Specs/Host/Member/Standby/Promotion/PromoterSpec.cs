@@ -279,6 +279,18 @@ public sealed class PromoterSpec
         Assert.Equal(4024, model.StandbyRevision);
     }
 
+    [Fact]
+    public async Task Force_of_a_diverged_standby_raises_the_revision_above_that_of_a_second_restore()
+    {
+        var model = new PromotionModel { State = new(StandbyPhase.Diverged, 0, 0, []), SourceRevision = 3024 };
+        var run = new Run(model) { AtConfirmation = () => model.IsSourceRunning = false, HighestSourceRevision = 1010 };
+        run.Options.Force = true;
+
+        Assert.Null(await run.PromoteAsync());
+
+        Assert.InRange(model.StandbyRevision, model.SourceRevision + 900, long.MaxValue);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

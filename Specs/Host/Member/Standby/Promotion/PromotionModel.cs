@@ -18,9 +18,9 @@ internal sealed class PromotionModel
 
     public HashSet<AlarmMember> Alarms { get; } = [];
 
-    public PromotionState State { get; private set; } = new(StandbyPhase.Following, 0, 0, []);
+    public PromotionState State { get; set; } = new(StandbyPhase.Following, 0, 0, []);
 
-    public long SourceRevision { get; private set; } = 10;
+    public long SourceRevision { get; set; } = 10;
 
     public long StandbyRevision { get; private set; } = 5;
 
@@ -143,7 +143,7 @@ internal sealed class PromotionModel
 
         public long Revision => model.StandbyRevision;
 
-        public long HighestSourceRevision { get; init; }
+        public long HighestSourceRevision { get; set; }
 
         public bool IsAuthEnabled => true;
 
@@ -155,6 +155,9 @@ internal sealed class PromotionModel
         public IEnumerable<string> Obstacles() => model.IsStandbyFull ? ["the data fills the quota"] : [];
 
         public Task<PromotionState> ReadAsync(CancellationToken cancellationToken) => StepAsync(() => model.State);
+
+        public Task ObserveSourceAsync(CancellationToken cancellationToken)
+            => AtSourceAsync(() => HighestSourceRevision = Math.Max(HighestSourceRevision, model.SourceRevision));
 
         public Task BeginAsync(ulong attempt, IReadOnlyList<string> sourceUrls, CancellationToken cancellationToken)
             => ChangeAsync(static state => state.Phase != StandbyPhase.Promoted, state => Begun(state, attempt, sourceUrls));
