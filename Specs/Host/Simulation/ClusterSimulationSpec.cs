@@ -158,6 +158,12 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     public void Quorum_on_older_copies_waits_for_its_newer_directories() => Assert.Empty(
         RunSeeds(SeedsOf(SpecEnvironment.Length(4, 200)), SimFormerQuorum.Settings, [SimFault.RolledBack]));
 
+    /// <summary>Replay a seed with <c>--mistakes</c>.</summary>
+    [Fact]
+    [Trait("Category", "Extended")]
+    public void Members_that_are_renamed_or_ran_alone_start_no_second_history() => Assert.Empty(
+        RunSeeds(SeedsOf(SpecEnvironment.Length(4, 200)), SimSecondHistory.Settings, [SimFault.StartRefused]));
+
     /// <summary>Replay a seed with <c>--rolling</c>.</summary>
     [Fact]
     [Trait("Category", "Extended")]

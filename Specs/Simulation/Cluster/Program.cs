@@ -19,6 +19,7 @@ internal static class Program
         --overload with --seed or --seeds                            the runs in which a stage cannot keep up
         --rolling with --seed or --seeds                             the rolling restarts of a healthy cluster
         --copies with --seed or --seeds                              a quorum that is put back to older copies
+        --mistakes with --seed or --seeds                            members that are renamed, or one that ran alone
         """;
 
     public static int Main(string[] args)
@@ -44,6 +45,7 @@ internal static class Program
             : options.ContainsKey("--overload") ? SimOverloadPlan.Settings
             : options.ContainsKey("--rolling") ? SimRollingRestart.Settings
             : options.ContainsKey("--copies") ? SimFormerQuorum.Settings
+            : options.ContainsKey("--mistakes") ? SimSecondHistory.Settings
             : seed => SimSettings.ToFind(bug, seed);
         if (options.TryGetValue("--seeds", out string? range) && range.Split("..") is [var first, var last])
         {

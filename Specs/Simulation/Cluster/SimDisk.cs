@@ -31,6 +31,9 @@ internal sealed class SimDisk(SimWorld world, SimMember owner)
     /// <summary>The part of the capacity that the <see cref="SimReserve"/> holds.</summary>
     public long ReservedBytes { get; set; }
 
+    /// <summary>Where the member's data has stayed, if a new name has moved its default directory.</summary>
+    public string? FormerPath { get; set; }
+
     public long FreeBytes => Math.Max(0, Capacity - ReservedBytes - Files.BytesIn(SegmentsPath));
 
     /// <summary>The disk of the WAL.</summary>

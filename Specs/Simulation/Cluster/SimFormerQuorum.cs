@@ -56,7 +56,7 @@ internal static class SimFormerQuorum
         return copy;
     }
 
-    private static void StartOn(SimWorld world, Dictionary<SimMember, Dictionary<string, byte[]>> directories)
+    public static void StartOn(SimWorld world, Dictionary<SimMember, Dictionary<string, byte[]>> directories)
     {
         foreach (var (member, files) in directories)
         {
@@ -69,7 +69,7 @@ internal static class SimFormerQuorum
         }
     }
 
-    private static void Stop(SimMember member)
+    public static void Stop(SimMember member)
     {
         member.IsInGroup = false;
         if (member.IsUp)
@@ -79,7 +79,7 @@ internal static class SimFormerQuorum
     }
 
     // The further wait lets the peers record the run of a member that has just started.
-    private static void AwaitWhole(SimWorld world)
+    public static void AwaitWhole(SimWorld world)
     {
         bool isWhole = world.RunUntil(world.Now + WholeWithin, () => world.Members.All(
             static member => member is { IsServing: true, Raft.Leader.IsNone: false }));

@@ -90,7 +90,8 @@ internal sealed class SimStartup(SimWorld world, SimMember member)
                 $"member {member.Number + 1} rejects a directory that only crashes have touched: {state.Fault}");
             Responses = [.. AskPeers()];
             state = world.Settings.Bug == SimBug.ResponsesIgnored ? state with { SoleVoter = null } : state;
-            return Listen(settings, state, StartDecider.Decide(settings, state, Responses));
+            var evidence = new StartEvidence(OwnData: member.Disk.FormerPath);
+            return Listen(settings, state, StartDecider.Decide(settings, state, Responses, evidence: evidence));
         }
         catch (SimPowerLostException)
         {
