@@ -63,5 +63,10 @@ internal static class BenchCommand
             await Console.Error.WriteLineAsync("actor-etcd bench: " + failure.Message);
             return 1;
         }
+        catch (TimeoutException)
+        {
+            await Console.Error.WriteLineAsync("actor-etcd bench: no response within --timeout; check the endpoints");
+            return 1;
+        }
     }
 }

@@ -38,7 +38,7 @@ internal sealed record BenchFlag(string Name, string Placeholder, string Default
         new("precise", "", "", "accepted for compatibility: figures are always precise", static (o, _) => o),
         new("server-pid", "LIST", "", "local server processes whose CPU time and memory are reported", static (o, v) => o with { ServerProcessIds = v.ProcessIds() }),
         new("seed", "N", "1", "seed of the random keys", static (o, v) => o with { Seed = v.Small() }),
-        new("timeout", "N", "60", "seconds that ready and watch-latency wait", static (o, v) => o with { Timeout = TimeSpan.FromSeconds(v.Small()) }),
+        new("timeout", "N", "60", "seconds to wait for a response or an event", static (o, v) => o with { Timeout = TimeSpan.FromSeconds(v.Small()) }),
         new("json", "", "", "one JSON object instead of text", static (o, v) => o with { Json = v.Switch() }),
     ];
 

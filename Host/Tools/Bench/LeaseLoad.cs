@@ -15,7 +15,7 @@ internal static class LeaseLoad
     public static async Task<BenchResult> RunAsync(BenchOptions options)
     {
         BenchConnection[] connections = await BenchConnections.OpenAsync(options);
-        long[] leases = options.Existing ? await ListAsync(connections[0]) : [];
+        long[] leases = options.Existing ? await ListAsync(connections[0]).WaitAsync(options.Timeout) : [];
         var run = new LoadRun(options);
         BenchResult result = await run.CompleteAsync(Enumerable.Range(0, options.Clients).Select(client =>
         {

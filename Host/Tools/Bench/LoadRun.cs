@@ -82,7 +82,7 @@ internal sealed class LoadRun
     /// <summary>Waits for the clients while showing progress, then returns the results.</summary>
     public async Task<BenchResult> CompleteAsync(IEnumerable<Task> clients)
     {
-        Task all = Task.WhenAll(clients);
+        Task all = UnlessStalledAsync(Task.WhenAll(clients));
         await ProgressLine.ShowUntilAsync(all, _options.Command, () => Finished, _all);
         TimeSpan duration = Stopwatch.GetElapsedTime(_measuredFrom);
         ServerUsage usage = ServerUsage.Of(_options.ServerProcessIds);
@@ -96,6 +96,22 @@ internal sealed class LoadRun
 
         // Measure from the actual wake-up, so that timer jitter does not count as server latency.
         return Stopwatch.GetTimestamp();
+    }
+
+    // A deadline on each request would be part of what is measured.
+    private async Task UnlessStalledAsync(Task clients)
+    {
+        while (!clients.IsCompleted)
+        {
+            long before = Finished;
+            await clients.WaitAsync(_options.Timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!clients.IsCompleted && Finished == before)
+            {
+                throw new TimeoutException();
+            }
+        }
+
+        await clients.ConfigureAwait(false);
     }
 
     private void BeginMeasuring()

@@ -40,7 +40,8 @@ internal sealed class Watchers
         for (int i = 0; i < options.Streams; i++)
         {
             watchers._streams[i] = connections[i % connections.Length].Channel.Duplex(EtcdMethods.Watch);
-            await watchers.CreateAsync(watchers._streams[i], first: (long)i * options.WatchersPerStream);
+            await watchers.CreateAsync(watchers._streams[i], first: (long)i * options.WatchersPerStream)
+                .WaitAsync(options.Timeout);
         }
 
         watchers._openingSeconds = Stopwatch.GetElapsedTime(opening).TotalSeconds;

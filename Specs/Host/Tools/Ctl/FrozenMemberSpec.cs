@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using ActorEtcd.Host.Tools.Bench;
 using ActorEtcd.Host.Tools.CommandLine;
 using ActorEtcd.Host.Tools.Ctl;
 using ActorEtcd.Host.Tools.Output;
@@ -48,6 +49,24 @@ public sealed class FrozenMemberSpec
         Array.ForEach([.. greeted], static socket => socket.Dispose());
         Assert.InRange(lines.Length, 50, int.MaxValue);
         Assert.True(faults.All(static fault => fault is null), string.Join('\n', faults.OfType<string>()));
+    }
+
+    [Fact]
+    public async Task Every_load_of_bench_fails_after_its_timeout()
+    {
+        using var member = new TcpListener(IPAddress.Loopback, 0);
+        member.Start();
+        var greeted = new ConcurrentBag<Socket>();
+        var greeting = GreetAsync(member, greeted);
+
+        var exits = await Task.WhenAll(BenchOptions.Commands.Append("lease --existing").Select(load => Task.Run(
+            () => BenchCommand.RunAsync([.. load.Split(' '), $"--endpoints={member.LocalEndpoint}", "--timeout=1"]))))
+            .WaitAsync(Within);
+
+        member.Stop();
+        await Task.WhenAny(greeting);
+        Array.ForEach([.. greeted], static socket => socket.Dispose());
+        Assert.All(exits, static exit => Assert.Equal(1, exit));
     }
 
     private static IEnumerable<(string Name, string Usage)> Rows(CtlCommand command, string name) => command.Run is null
