@@ -15,7 +15,7 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 internal sealed class ProxyWatchHubActor : UntypedActor
 {
     private readonly Func<Props> _range;
-    private readonly Dictionary<(KeyInterval Keys, string Identity), Entry> _ranges = [];
+    private readonly Dictionary<Sharing, Entry> _ranges = [];
 
     public ProxyWatchHubActor(Func<Props> range)
     {
@@ -39,7 +39,8 @@ internal sealed class ProxyWatchHubActor : UntypedActor
         }
     }
 
-    private static (KeyInterval Keys, string Identity) KeyOf(ProxyWatcher watcher) => (watcher.Keys, watcher.Context.Identity);
+    private static Sharing KeyOf(ProxyWatcher watcher)
+        => new(watcher.Keys, watcher.Context.Identity, watcher.Context.RequiresLeader);
 
     private Entry? Find(ProxyWatcher watcher) => _ranges.GetValueOrDefault(KeyOf(watcher));
 
@@ -85,6 +86,9 @@ internal sealed class ProxyWatchHubActor : UntypedActor
             }
         }
     }
+
+    /// <param name="RequiresLeader">Only such an upstream watch leaves an isolated member.</param>
+    private readonly record struct Sharing(KeyInterval Keys, string Identity, bool RequiresLeader);
 
     private sealed class Entry(IActorRef actor)
     {

@@ -31,6 +31,8 @@ internal sealed class CallContext
 
     public bool IsAnonymous => Metadata?.Any(IsCredential) != true;
 
+    public bool RequiresLeader => Metadata?.Contains(new("hasleader", "true")) == true;
+
     public CancellationToken Cancellation { get; }
 
     /// <summary>The time left until the deadline; null if there is none.</summary>

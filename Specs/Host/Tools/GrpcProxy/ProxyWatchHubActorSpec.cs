@@ -24,6 +24,28 @@ public sealed class ProxyWatchHubActorSpec : LongTimeoutTestKit
             () => outbox.WaitAsync(CancellationToken.None).AsTask().WaitAsync(RemainingOrDefault));
     }
 
+    [Fact]
+    public void Watch_that_requires_a_leader_shares_nothing_with_a_plain_one()
+    {
+        var hub = Sys.ActorOf(ProxyWatchHubActor.Props(() => Props.Create(() => new Reporting(TestActor))));
+        var keys = new KeyInterval(ByteString.CopyFromUtf8("k"), ByteString.Empty);
+
+        Assert.Equal(RangeActorOf(requiresLeader: false), RangeActorOf(requiresLeader: false));
+        Assert.NotEqual(RangeActorOf(requiresLeader: false), RangeActorOf(requiresLeader: true));
+
+        IActorRef RangeActorOf(bool requiresLeader)
+        {
+            var context = CallContext.Own(timeout: null, CancellationToken.None, requiresLeader);
+            hub.Tell(new JoinWatch(new ProxyWatcher(0, keys, new(), context, new(static _ => { })) { Next = 1 }));
+            return ExpectMsg<IActorRef>();
+        }
+    }
+
+    private sealed class Reporting(IActorRef to) : UntypedActor
+    {
+        protected override void OnReceive(object message) => to.Tell(Self);
+    }
+
     private sealed class Failing : UntypedActor
     {
         protected override void OnReceive(object message) => throw new InsufficientMemoryException();
