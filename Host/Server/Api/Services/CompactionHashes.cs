@@ -13,6 +13,9 @@ internal sealed class CompactionHashes(HeldViews held)
 
     private volatile ImmutableList<(long Revision, Task<KvHash?> Hash)> _hashes = [];
 
+    /// <summary>Until a client has asked for a hash, none was noted, and a compaction need not read the store.</summary>
+    private volatile bool _isAsked;
+
     /// <summary>A larger store is not hashed: that reads all of it, while a compaction costs only as much as it removes.</summary>
     public long LiveBytesMax { get; init; } = 256L << 20;
 
@@ -29,7 +32,7 @@ internal sealed class CompactionHashes(HeldViews held)
     /// <summary>For one thread at a time. Does not block.</summary>
     public void Add(StoreView view)
     {
-        foreach (var compaction in view.NewCompactions)
+        foreach (var compaction in _isAsked ? view.NewCompactions : [])
         {
             // A waiting hash keeps its view's files, so the backlog is bounded.
             var hashes = _hashes;
@@ -49,7 +52,10 @@ internal sealed class CompactionHashes(HeldViews held)
 
     /// <summary>Null if no hash is remembered for the revision.</summary>
     public ValueTask<KvHash?> FindAsync(long revision)
-        => revision > 0 && _hashes.Find(known => known.Revision == revision).Hash is { } hash ? new(hash) : default;
+    {
+        _isAsked = true;
+        return revision > 0 && _hashes.Find(known => known.Revision == revision).Hash is { } hash ? new(hash) : default;
+    }
 
     // Finding and repairing corruption is the scrubber's job.
     private static KvHash? TryHash(ViewHold hold, (long Previous, long Revision) compaction)

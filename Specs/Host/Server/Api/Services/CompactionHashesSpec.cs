@@ -15,6 +15,7 @@ public sealed class CompactionHashesSpec
     public async Task Last_ten_hashes_are_those_from_before_their_compactions_also_within_one_batch()
     {
         var hashes = new CompactionHashes(new ViewSource(_store.View).Held);
+        await hashes.FindAsync(0);
         var noted = new List<KvHash>();
         var twin = new MvccStore(new MemorySegmentStorage(), new AllLeases(), new StoreSettings());
         for (int batch = 1; batch <= 6; batch++)
@@ -44,6 +45,7 @@ public sealed class CompactionHashesSpec
     {
         var held = new ViewSource(_store.View).Held;
         var hashes = new CompactionHashes(held) { LiveBytesMax = liveBytesMax, SpareBytes = () => spareBytes };
+        await hashes.FindAsync(0);
         Write(_store);
         _store.Compact(_store.Revision);
         if (removesRecords)
@@ -52,6 +54,18 @@ public sealed class CompactionHashesSpec
         }
 
         hashes.Add(_store.Publish(1, 1).View);
+        Assert.Null(await hashes.FindAsync(_store.Revision));
+    }
+
+    [Fact]
+    public async Task Store_whose_hash_nobody_has_asked_for_is_not_hashed()
+    {
+        var hashes = new CompactionHashes(new ViewSource(_store.View).Held);
+        Write(_store);
+        _store.Compact(_store.Revision);
+
+        hashes.Add(_store.Publish(1, 1).View);
+
         Assert.Null(await hashes.FindAsync(_store.Revision));
     }
 
