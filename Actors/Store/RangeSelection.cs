@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Store;
@@ -6,7 +5,11 @@ namespace ActorEtcd.Store;
 /// <summary>The filters and sorts of a range request. Equal elements stay in the order of their keys.</summary>
 internal static class RangeSelection
 {
-    /// <summary>The nodes that pass the filters, in the order asked for. They come ordered by key.</summary>
+    private static readonly Comparer<ReadOnlyMemory<byte>> ByBytes
+        = Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
+
+    /// <summary>The nodes that pass the filters, in the order asked for, at least one beyond the limit.</summary>
+    /// <param name="nodes">Ordered by key.</param>
     public static List<RevisionNode> FilterAndSort(List<RevisionNode> nodes, RangeRequest request)
     {
         nodes.RemoveAll(node => !Passes(node, request));
@@ -14,8 +17,8 @@ internal static class RangeSelection
         {
             (SortTarget.Key, SortOrder.None or SortOrder.Ascend) => nodes,
             (SortTarget.Key, _) => Reversed(nodes),
-            (SortTarget.Value, _) => SortedByValue(nodes, request.SortOrder == SortOrder.Descend),
-            _ => SortedByNumber(nodes, request.SortTarget, request.SortOrder == SortOrder.Descend),
+            (SortTarget.Value, _) => Sorted(nodes, request, ValueOf, ByBytes),
+            _ => Sorted(nodes, request, node => NumberOf(node, request.SortTarget), comparer: null),
         };
     }
 
@@ -43,21 +46,16 @@ internal static class RangeSelection
         return nodes;
     }
 
-    private static List<RevisionNode> SortedByNumber(List<RevisionNode> nodes, SortTarget target, bool descending)
+    // With a limit, LINQ selects instead of sorting all. One node beyond the limit shows that there are more.
+    private static List<RevisionNode> Sorted<TKey>(
+        List<RevisionNode> nodes, RangeRequest request, Func<RevisionNode, TKey> keyOf, IComparer<TKey>? comparer)
     {
-        var order = new (long Number, int Index)[nodes.Count];
-        for (var index = 0; index < order.Length; index++)
-        {
-            var number = NumberOf(nodes[index], target);
-            order[index] = (number, index);
-        }
-
-        order.AsSpan().Sort(CollectionsMarshal.AsSpan(nodes), (left, right) =>
-        {
-            var numbers = descending ? right.Number.CompareTo(left.Number) : left.Number.CompareTo(right.Number);
-            return numbers != 0 ? numbers : left.Index.CompareTo(right.Index);
-        });
-        return nodes;
+        var places = Enumerable.Range(0, nodes.Count);
+        var sorted = request.SortOrder == SortOrder.Descend
+            ? places.OrderByDescending(place => keyOf(nodes[place]), comparer)
+            : places.OrderBy(place => keyOf(nodes[place]), comparer);
+        var count = request.Limit > 0 && request.Limit < nodes.Count ? (int)request.Limit + 1 : nodes.Count;
+        return [.. sorted.Take(count).Select(place => nodes[place])];
     }
 
     private static long NumberOf(RevisionNode node, SortTarget target)
@@ -71,17 +69,10 @@ internal static class RangeSelection
         return target == SortTarget.Version ? generation.Version : generation.Created;
     }
 
-    private static List<RevisionNode> SortedByValue(List<RevisionNode> nodes, bool descending)
+    private static ReadOnlyMemory<byte> ValueOf(RevisionNode node)
     {
-        var records = nodes.ConvertAll(node => node.Record());
-        var order = Enumerable.Range(0, nodes.Count).ToArray();
-        order.AsSpan().Sort(CollectionsMarshal.AsSpan(nodes), (left, right) =>
-        {
-            var values = KeyValue.Parse(records[left].Span).Value
-                .SequenceCompareTo(KeyValue.Parse(records[right].Span).Value);
-            values = descending ? -values : values;
-            return values != 0 ? values : left.CompareTo(right);
-        });
-        return nodes;
+        var record = node.Record();
+        var value = KeyValue.Parse(record.Span).Value;
+        return record.Span.Overlaps(value, out var offset) ? record.Slice(offset, value.Length) : default;
     }
 }
