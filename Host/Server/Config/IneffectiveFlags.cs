@@ -218,7 +218,10 @@ internal sealed class IneffectiveFlags
     {
         var discovery = _options.Discovery?.Endpoints ?? [];
         Warn(discovery.Count == 0, "it needs --discovery-endpoints.", [.. DiscoveryTls, "discovery-user", "discovery-password"]);
-        _warnings.AddRange(AtPlainEndpoints(_flags, discovery.Select(ClientEndpoint.Parse), DiscoveryTls));
+        ClientEndpoint[] registry = [.. discovery.Select(ClientEndpoint.Parse)];
+        var isPlain = registry.Length > 0 && registry.All(static endpoint => endpoint.IsSecure == false);
+        Require(isPlain, "no endpoint has TLS; use https in --discovery-endpoints.", ["discovery-cacert"]);
+        _warnings.AddRange(AtPlainEndpoints(_flags, registry, DiscoveryTls));
         Warn(_options.Arbiter is null, "it needs --arbiter.", ArbiterSettings.CredentialNames);
         Warn(_options.Standby is null, "it needs --standby-of.", [.. StandbyTls, .. StandbyLogin]);
         if (_options.Standby is { } standby)
