@@ -16,6 +16,7 @@ internal sealed record ClientEndpoint(string Text, EndPoint Address, string Auth
     /// <summary>Reads host:port, http(s)://host:port and unix(s)://path.</summary>
     public static ClientEndpoint Parse(string text)
     {
+        text = WithoutLogin(text);
         int scheme = text.IndexOf("://", StringComparison.Ordinal);
         string kind = scheme < 0 ? "" : text[..scheme];
         string rest = scheme < 0 ? text : text[(scheme + 3)..];
@@ -41,6 +42,14 @@ internal sealed record ClientEndpoint(string Text, EndPoint Address, string Auth
         host = host.Length == 0 ? "localhost" : host;
         EndPoint address = AddressOf(host) is { } ip ? new IPEndPoint(ip, port) : new DnsEndPoint(host, port);
         return new ClientEndpoint(text, address, rest, host, isSecure);
+    }
+
+    /// <summary>etcd's client ignores a user and a password in a URL. Without them, no message can show them.</summary>
+    public static string WithoutLogin(string text)
+    {
+        int start = text.IndexOf("://", StringComparison.Ordinal) is >= 0 and var scheme ? scheme + 3 : 0;
+        int end = text.Split(':')[0] is "unix" or "unixs" ? -1 : text.LastIndexOf('@');
+        return end < start ? text : text[..start] + text[(end + 1)..];
     }
 
     /// <returns>Null if no socket can have that path, or no host that name.</returns>

@@ -58,12 +58,17 @@ internal sealed record FlagDialect(Func<string, Exception> Error, Func<string, s
         var text = AllowsAnyDashes ? word.TrimStart('-') : word[(word[1] == '-' ? 2 : 1)..];
         if (!AllowsAnyDashes && text is "" or ['-' or '=', ..])
         {
-            throw Error($"bad flag syntax: {word}");
+            throw Error($"bad flag syntax: {WithoutValue(word)}");
         }
 
         var equals = text.IndexOf('=', StringComparison.Ordinal);
         return equals < 0 ? (text, null) : (text[..equals], text[(equals + 1)..]);
     }
+
+    // The value of a misspelled flag may be a password.
+    private static string WithoutValue(string word) => word.IndexOf('=', StringComparison.Ordinal) is > 2 and var equals
+        ? word[..equals]
+        : word;
 
     private static string? BareValue(IFlag flag, Queue<string> rest) => flag.IsSwitch ? "true" : rest.TryDequeue(out var next) ? next : null;
 
@@ -74,7 +79,8 @@ internal sealed record FlagDialect(Func<string, Exception> Error, Func<string, s
         for (var i = 1; i < word.Length && value is null; i++)
         {
             var (letter, tail) = (word[i], word[(i + 1)..]);
-            var flag = flags.FirstOrDefault(flag => flag.Short == letter) ?? throw Error($"unknown shorthand flag: '{letter}' in {word}");
+            var flag = flags.FirstOrDefault(flag => flag.Short == letter)
+                ?? throw Error($"unknown shorthand flag: '{letter}' in {WithoutValue(word)}");
             value = tail.StartsWith('=') ? tail[1..] : flag.IsSwitch || tail.Length == 0 ? null : tail;
             set(flag, letter.ToString(), value ?? BareValue(flag, rest) ?? throw Error($"flag needs an argument: '{letter}' in {word}"));
         }

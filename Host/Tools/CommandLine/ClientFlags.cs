@@ -67,7 +67,7 @@ internal static class ClientFlags
             }
         }
 
-        return [.. flags.List("endpoints").Select(static endpoint => endpoint.Trim())];
+        return [.. flags.List("endpoints").Select(static endpoint => ClientEndpoint.WithoutLogin(endpoint.Trim()))];
     }
 
     /// <summary>Returns TLS settings if a TLS flag is set or insecure transport is disabled; otherwise null.</summary>
@@ -137,6 +137,7 @@ internal static class ClientFlags
             {
                 ("password" or "auth-jwt-token", not "") => "***",
                 ("user", var user) when user.Split(':') is [var name, _, ..] => $"{name}:***",
+                ("endpoints", var list) => string.Join(',', list.Split(',').Select(ClientEndpoint.WithoutLogin)),
                 (_, var text) => text,
             };
             context.Error($"{CtlFlags.VariableOf(flag.Name)}={(flag.Kind == CtlFlagKind.List ? $"[{value}]" : value)}");

@@ -140,6 +140,9 @@ public sealed class SecretsSpec : IDisposable
         await RunAsync("put k v", login);
         await RunAsync($"--user=root:{Mark}root user list");
         await RunAsync($"--user=app:{Mark}wrong get k", succeeds: false);
+        await RunAsync($"-password={Mark}dash get k", succeeds: false);
+        await RunAsync($"---password={Mark}dashes get k", succeeds: false);
+        await RunAsync($"--endpoints=http://app:{Mark}url@127.0.0.1:{_node.ClientPort} get k", succeeds: false);
         await RunAsync($"--auth-jwt-token={Mark}jwt get k", succeeds: false);
     }
 
