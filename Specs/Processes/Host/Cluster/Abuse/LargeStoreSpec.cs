@@ -21,7 +21,7 @@ public sealed class LargeStoreSpec
     private const long Lease = 1;
 
     [LongFact]
-    public async Task End_of_a_lease_with_all_keys_cancels_only_the_watch_that_cannot_fit_and_is_replayed()
+    public async Task End_of_a_lease_with_all_keys_reaches_every_watch_and_is_replayed()
     {
         await using var member = await InheritAsync(keys: 281_600, keyLength: 60);
         await using var channel = await member.Process.ConnectAsync();
@@ -37,7 +37,7 @@ public sealed class LargeStoreSpec
         await channel.OnceAsync(EtcdMethods.LeaseRevoke, revoke, EtcdErrors.LeaseNotFound.Message);
         WatchResponse[] responses = [await stream.ReadAsync(), await stream.ReadAsync()];
         var byId = responses.ToDictionary(static response => response.WatchId);
-        Assert.Contains("lacks the memory for the 281600 events", byId[0].CancelReason, StringComparison.Ordinal);
+        Assert.Equal(281_600, byId[0].Events.Count);
         Assert.Equal(1000, byId[1].Events.Count);
 
         await member.Process.KillAsync();
