@@ -11,7 +11,7 @@ export function serve(respond) {
   const requests = [];
   globalThis.fetch = async (path, { method, body, headers }) => {
     const fields = typeof body === 'string' ? JSON.parse(body) : Object.fromEntries(body ?? []);
-    requests.push({ path, method, body: fields, token: headers.Authorization });
+    requests.push({ path, method, body: fields, token: headers.Authorization, headers });
     const response = await respond(requests.at(-1));
     return response instanceof Response ? response : Response.json(response);
   };

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { page, refusal, serve, serveWatches } from './browser.js';
 
-const { openWatch, setPrompt, signIn, userName, v3, v3Now } = await page('api');
+const { openWatch, setPrompt, signIn, userName, v2, v3, v3Now } = await page('api');
 
 let [valid, isOn, prompts, served] = [];
 
@@ -48,4 +48,25 @@ test('Token_from_before_authentication_was_turned_off_is_dropped_without_a_quest
   isOn = false;
   await v3('kv/range');
   assert.deepEqual([prompts, userName()], [0, null]);
+});
+
+test('Change_of_one_user_is_not_repeated_as_another', async () => {
+  setPrompt(() => signIn('bob', 'pw').then(() => true));
+  await assert.rejects(v3('kv/txn'), /another user/);
+  assert.deepEqual(served, []);
+});
+
+test('Refusal_of_v2_leads_to_a_sign_in_only_while_the_token_is_invalid', async () => {
+  serve(({ path, token }) => path === 'v3/auth/authenticate' ? { token: valid }
+    : path === 'v3/auth/status' ? { enabled: true }
+      : token === valid ? {} : refusal(401, 'Insufficient credentials'));
+  setPrompt(async () => ++prompts === 1 && signIn('alice', 'pw').then(() => true));
+  await assert.rejects(v2('GET', '/'), { isDenied: true, needsSignIn: false });
+  assert.equal(prompts, 1);
+});
+
+test('Call_of_v2_is_marked_so_that_diagnose_ignores_its_refusal', async () => {
+  const requests = serve(() => ({}));
+  await v2('GET', '/');
+  assert.ok('actor-etcd-probe' in requests[0].headers);
 });

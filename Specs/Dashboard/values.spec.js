@@ -6,6 +6,7 @@ import { page, serve } from './browser.js';
 
 const [{ fromText, show, toHex, toText, typedOver }, { copyOf }, { changesOf }, { draftOf }, { rewrite }] =
   await Promise.all(['bytes', 'content', 'diff', 'draft', 'v2'].map(page));
+const { leaseAfter, leaseEffect } = await page('editor');
 
 function edited(before, change) {
   const { text, encode } = draftOf(fromText(before), false);
@@ -70,4 +71,16 @@ test('Copy_of_a_binary_value_has_every_byte', () => {
   const bytes = new Uint8Array(70_000).fill(0xff);
   assert.equal(copyOf(bytes, 'hex').text, toHex(bytes));
   assert.equal(copyOf(bytes, 'text').text, toHex(bytes));
+});
+
+test('Lease_of_another_client_is_taken_over_only_by_an_edit_that_left_its_own_alone', () => {
+  const theirs = { lease: '9' };
+  assert.equal(leaseAfter(undefined, '0', theirs), '0');
+  assert.equal(leaseAfter({ lease: '1' }, '2', theirs), '2');
+  assert.equal(leaseAfter({ lease: '1' }, '1', theirs), '9');
+});
+
+test('Question_before_a_write_names_both_leases', () => {
+  assert.match(leaseEffect({ lease: '255' }, '0'), /no lease.*leaves the lease ff/);
+  assert.match(leaseEffect({ lease: '255' }, '255'), /expire with the lease ff\.$/);
 });

@@ -22,6 +22,10 @@ internal sealed class MemberConnection : IAsyncDisposable
             Tls = tls,
             SendBytesMax = int.MaxValue,
             WaitsForStandby = false,
+
+            // A watch has no deadline, so only a ping shows that its member has frozen. Members allow one in 5 s.
+            DialKeepAliveTime = TimeSpan.FromSeconds(10),
+            DialKeepAliveTimeout = TimeSpan.FromSeconds(5),
         });
         Methods = MethodsOf(new CallForwarder(_upstream), guard);
     }

@@ -58,7 +58,7 @@ export const askToSignIn = () => prompting ??= prompt().finally(() => { promptin
 
 /**
  * Runs a call with the user's token. If the cluster refuses that, the call had no effect: it waits for a sign-in and
- * is repeated, so its caller keeps all its state. It fails only if the user declines.
+ * is repeated, so its caller keeps all its state. It fails if the user declines, or another one signs in.
  */
 async function asUser(call, isRepeated = true) {
   for (;;) {
@@ -68,6 +68,9 @@ async function asUser(call, isRepeated = true) {
     } catch (failure) {
       if (!failure.needsSignIn || !await replace(used)) {
         throw failure;
+      }
+      if (used && session && session.name !== used.name) {
+        throw new ApiError('the request was dropped, because another user has signed in', 10, 409);
       }
       if (!isRepeated) {
         throw new ApiError('nothing was changed, because you had to sign in first; confirm again', 10, 409);
@@ -180,9 +183,6 @@ export const openWatch = (request, take) => asUser(token => new Promise((accepte
   };
 }));
 
-/** Whether the cluster serves the v2 API, which etcd 3.6 removed. */
-export const servesV2 = () => callV2('GET', '/', {}, session?.token).then(() => true, failure => failure.code > 0);
-
 /** Calls the v2 keys API with form-encoded fields. */
 export const v2 = (method, path, fields = {}) => asUser(token => callV2(method, path, fields, token));
 
@@ -191,10 +191,16 @@ async function callV2(method, path, fields, token) {
   const url = `../v2/keys${path.split('/').map(encodeURIComponent).join('/')}`;
   const response = await reached(fetch(method === 'PUT' ? url : `${url}?${form}`, {
     method,
-    headers: { ...ownHeader, ...(token && { 'Etcd-Token': token }) },
+    // As with the dashboard's other calls, a refusal is no sign of a client in trouble.
+    headers: { ...ownHeader, 'actor-etcd-probe': 'true', ...(token && { 'Etcd-Token': token }) },
     body: method === 'PUT' ? form : undefined,
   }));
   const text = await reached(response.text());
+  if (response.status === 401) {
+    // v2 gives this status for a missing permission too. This endpoint needs nothing but a valid token.
+    await post('api/yaml', { value: '' }, undefined, token);
+    throw new ApiError('permission denied for the v2 API', 7, 403);
+  }
   if (!response.ok) {
     let fault = {};
     try {

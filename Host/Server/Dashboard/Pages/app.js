@@ -1,6 +1,6 @@
 // The application shell: routing, sign-in and theme.
 
-import { ApiError, account, askToSignIn, servesV2, setPrompt, signIn, signOut, userName } from './api.js';
+import { ApiError, account, askToSignIn, setPrompt, signIn, signOut, userName } from './api.js';
 import { act, fault } from './dialog.js';
 import { button, fill, h, link } from './dom.js';
 import { here, to } from './links.js';
@@ -23,7 +23,6 @@ const pages = [
 const main = document.getElementById('main');
 let leaving = new AbortController();
 let shown = location.hash;
-let hasV2 = false;
 
 const hasUnsavedText = () => document.querySelector('[data-unsaved]') !== null;
 
@@ -62,8 +61,7 @@ async function open() {
 
 function navigation(page) {
   const current = page?.[3] ?? page?.[0];
-  const listed = pages.filter(([path, , , parent]) =>
-    parent === undefined && (path !== 'v2' || hasV2 || current === path));
+  const listed = pages.filter(([, , , parent]) => parent === undefined);
   fill(document.getElementById('nav'), listed.map(([path, name]) =>
     link(name, to(path), { 'aria-current': path === current ? 'page' : null })));
 }
@@ -89,7 +87,7 @@ const askForUser = () => act({
   title: 'Sign in',
   about: userName()
     ? `The cluster has not accepted ${userName()} for a request. A session ends after a while, when a member restarts, `
-      + 'or when the users change. Sign in to continue where you were.'
+      + 'or when the users change. Sign in to continue where you were. Changing the user discards unsaved text.'
     : 'Enter the credentials of an etcd user. The dashboard uses that user\u2019s permissions.',
   fields: [
     { name: 'name', label: 'User', value: userName() ?? '', required: true, autocomplete: 'username' },
@@ -165,16 +163,14 @@ window.addEventListener('hashchange', navigate);
 window.addEventListener('beforeunload', event => hasUnsavedText() && event.preventDefault());
 account.addEventListener('change', tools);
 
-// What the page has read was for the last user.
+// What the page has read, and what was typed into it, belongs to the last user.
 let reader = userName();
 account.addEventListener('change', () => {
-  if (reader && userName() && userName() !== reader && !hasUnsavedText()) {
+  if (reader && userName() && userName() !== reader) {
     open();
   }
-  reader = userName();
+  reader = userName() ?? reader;
 });
 setPrompt(askForUser);
 tools();
 await open();
-hasV2 = await servesV2();
-navigation(pages.find(([path]) => path === here().path));

@@ -1,7 +1,8 @@
 // Confirmation dialogs and error messages.
 
 import { ApiError, askToSignIn, userName } from './api.js';
-import { button, h, notice } from './dom.js';
+import { add, button, h, notice } from './dom.js';
+import { reload } from './links.js';
 
 const advice = [
   [/permission denied/, () => userName() ? `${userName()} lacks permission. Sign in as another user, or ask an administrator to grant a role.` : 'Sign in as a user with the required permission.'],
@@ -35,14 +36,16 @@ export function fault(failure, again) {
     h('strong', null, message), h('p', null, adviceFor(message)), again && button('Try again', again));
 }
 
+const doubtOf = ({ message }) => /unreachable|timed out|deadline|connection|canceled|stopped|keepalive/i.test(message)
+  ? 'The change may or may not have been made, and is not repeated.' : '';
+
 /** The same for a change, which a lost response may hide. */
-export function faultOfChange(failure) {
-  const box = fault(failure);
-  if (/unreachable|timed out|deadline|connection|canceled|stopped/i.test(failure.message)) {
-    box.append(h('p', null, 'The change may or may not have been made, and is not repeated.'));
-  }
-  return box;
-}
+export const faultOfChange = failure => add(fault(failure), doubtOf(failure) && h('p', null, doubtOf(failure)));
+
+const onItsWay = 'The request has been sent, and cannot be cancelled.';
+
+/** Shown while a change waits for its response. */
+export const sentNote = () => h('p.note', { role: 'status' }, onItsWay);
 
 /** What an action returns if its condition has failed. */
 export const outdated = Symbol('outdated');
@@ -72,13 +75,27 @@ export function actOn(read, questionOf) {
   const { promise: closed, resolve: close } = Promise.withResolvers();
   const box = h('dialog', { 'aria-labelledby': id, on: { close } });
   let running;
+
+  /** The title of the question whose action waits for its response, or null. */
+  let sent = null;
+
+  /** An action that has failed may have done a part of its work, or all of it. */
+  let hasFailed = false;
   document.body.append(box);
   box.showModal();
   draw({ title: 'Reading the current state\u2026' });
   ask();
-  return closed.then(() => {
+  return closed.then(async () => {
     box.remove();
-    return running;
+    if (sent) {
+      notice(`${sent}: ${onItsWay}`, true);
+    }
+    const result = await running;
+    // A page with an age does not follow the store by itself.
+    if (!result && hasFailed && !box.hasAttribute('data-stays') && document.querySelector('.age')) {
+      reload();
+    }
+    return result;
   });
 
   async function ask(hasChanged = false) {
@@ -86,7 +103,7 @@ export function actOn(read, questionOf) {
       const state = await read();
       draw(questionOf(state), state, hasChanged);
     } catch (failure) {
-      draw({ title: 'Nothing was changed', about: fault(failure, () => ask(hasChanged)) });
+      draw({ title: 'The current state could not be read', about: fault(failure, () => ask(hasChanged)) });
     }
   }
 
@@ -100,7 +117,9 @@ export function actOn(read, questionOf) {
     const input = ({ target }) => target.matches('textarea') && form.toggleAttribute('data-unsaved', true);
     const form = h('form', { on: { submit, input } },
       h('h2', { id }, title),
-      hasChanged && h('p.verdict.warn', { role: 'alert' }, 'This has changed meanwhile, so nothing was done.'),
+      hasChanged && h('p.verdict.warn', { role: 'alert' }, hasFailed
+        ? 'This has changed, possibly through the attempt that failed. Nothing more was done.'
+        : 'This has changed meanwhile, so nothing was done.'),
       h('div.about', null, about),
       fields.map(one => field(`${id}-${one.name}`, one)),
       refused,
@@ -118,12 +137,26 @@ export function actOn(read, questionOf) {
       }
     }
 
+    async function dispatch(values) {
+      [sent, cancel.textContent] = [title, 'Close'];
+      refused.replaceChildren(sentNote());
+      try {
+        return await run(values);
+      } catch (failure) {
+        hasFailed = true;
+        throw failure;
+      } finally {
+        [sent, cancel.textContent] = [null, 'Cancel'];
+        refused.replaceChildren();
+      }
+    }
+
     async function attempt() {
       const values = Object.fromEntries(fields.map(({ name, type }) =>
         [name, form.elements[name][type === 'checkbox' ? 'checked' : 'value']]));
       send.disabled = true;
       try {
-        const result = await runIfCurrent(read, state, question, values, () => box.open);
+        const result = await runIfCurrent(read, state, { ...question, run: dispatch }, values, () => box.open);
         if (result !== outdated) {
           form.removeAttribute('data-unsaved');
           box.close();
@@ -135,7 +168,7 @@ export function actOn(read, questionOf) {
       } catch (failure) {
         refused.replaceChildren(faultOfChange(failure));
         if (!box.open) {
-          notice(`${title}: ${failure.message}`, true);
+          notice(`${title}: ${failure.message}. ${doubtOf(failure)}`, true);
         }
       }
       send.disabled = false;

@@ -3,7 +3,7 @@
 import { v3 } from './api.js';
 import { fromBase64, show, toBase64, toText, typedOver } from './bytes.js';
 import { faultOf, kindOf, kinds } from './content.js';
-import { faultOfChange } from './dialog.js';
+import { faultOfChange, sentNote } from './dialog.js';
 import { difference } from './diff.js';
 import { button, fill, h, notice } from './dom.js';
 import { draftOf } from './draft.js';
@@ -22,6 +22,19 @@ export async function ifUnchanged(key, kv, operation) {
   return { succeeded, theirs: responses[0].response_range?.kvs?.[0] };
 }
 
+/** What a write under this lease means for a key that is now `kv`, or absent. */
+export function leaseEffect(kv, lease = '0') {
+  const before = kv?.lease ?? '0';
+  const after = lease === '0' ? 'The key will have no lease.' : `The key will expire with the lease ${hex(lease)}.`;
+  return before === '0' || before === lease ? after : `${after} It leaves the lease ${hex(before)}.`;
+}
+
+/** The Lease field after a conflict. An edit that left it alone follows the other client, but a new key does not. */
+export const leaseAfter = (kv, typed, theirs) =>
+  kv && theirs && typed === (kv.lease ?? '0') ? theirs.lease ?? '0' : typed;
+
+const leaseText = (id = '0') => id === '0' ? '' : hex(id);
+
 /** A form for the value of `kv`, or without one for the name and value of a new key. */
 export function editor(key, kv) {
   const bytes = fromBase64(kv?.value);
@@ -33,7 +46,7 @@ export function editor(key, kv) {
   const kind = h('select', { id: 'key-kind', on: { change } },
     kinds.map(([value, label]) => h('option', { value, selected: value === shown }, label)));
   const lease = h('input',
-    { id: 'key-lease', value: kv?.lease ? hex(kv.lease) : '', placeholder: 'none', size: 18, ...plain });
+    { id: 'key-lease', value: leaseText(kv?.lease), placeholder: 'none', size: 18, ...plain });
   const note = h('p.note', null, draft.note);
   const answer = h('div', null);
   const input = () => form.toggleAttribute('data-unsaved', true);
@@ -58,7 +71,7 @@ export function editor(key, kv) {
   function keydown(event) {
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) {
       event.preventDefault();
-      form.requestSubmit();
+      form.querySelector('[type=submit]').click();
     }
   }
 
@@ -87,9 +100,17 @@ export function editor(key, kv) {
     shown = kind.value;
   }
 
-  /** Writes over `base`, which is undefined for a key that does not exist. */
+  // Text that is typed during a write would be neither in it nor in its difference, and Cancel could not cancel it.
+  function freeze(isFrozen) {
+    for (const control of form.elements) {
+      control[control.matches('input, textarea') ? 'readOnly' : 'disabled'] = isFrozen;
+    }
+  }
+
+  /** Writes what the form shows over `base`, which is undefined for a key that does not exist. */
   async function save(target, base) {
     answer.replaceChildren();
+    freeze(true);
     try {
       const value = draft.encode(text.value);
       const typed = lease.value.trim() ? leaseOf(lease.value) : '0';
@@ -100,28 +121,31 @@ export function editor(key, kv) {
         refuse(wrong);
         return;
       }
-      // An untouched field must not undo another client's change of the lease.
-      const id = base && typed === (kv?.lease ?? '0') ? base.lease ?? '0' : typed;
-      const put = { key: toBase64(target), value: toBase64(value), lease: id };
+      const put = { key: toBase64(target), value: toBase64(value), lease: typed };
+      answer.replaceChildren(sentNote());
       const { succeeded, theirs } = await ifUnchanged(target, base, { request_put: put });
       // After a lost response, the other client is this one.
-      if (succeeded || (kv && theirs && (theirs.value ?? '') === put.value && (theirs.lease ?? '0') === id)) {
+      if (succeeded || (kv && theirs && (theirs.value ?? '') === put.value && (theirs.lease ?? '0') === typed)) {
         notice(base ? 'Saved' : 'Created');
-        finish(() => go(to('key', { k: target })));
+        finish(() => form.isConnected && go(to('key', { k: target })));
       } else {
-        conflict(target, value, base, theirs);
+        conflict(target, value, leaseAfter(kv, typed, theirs), base, theirs);
       }
     } catch (failure) {
       answer.replaceChildren(faultOfChange(failure));
+    } finally {
+      freeze(false);
     }
   }
 
-  function conflict(target, value, base, theirs) {
+  function conflict(target, value, id, base, theirs) {
+    lease.value = leaseText(id);
     answer.replaceChildren(h('div.verdict.warn', { role: 'alert' },
       h('h2', null,
         base ? `Another client has ${theirs ? 'modified' : 'deleted'} this key` : 'This key already exists'),
       h('p', null, 'Nothing was saved. This is what your value would change:'),
       difference(fromBase64(theirs?.value), value),
+      h('p', null, leaseEffect(theirs, id)),
       h('div.buttons', null,
         button('Overwrite', () => save(target, theirs), { kind: 'danger' }),
         button('Discard my changes', () => finish(() => go(to('key', { k: target })))))));

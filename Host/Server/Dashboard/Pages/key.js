@@ -6,7 +6,7 @@ import { copyOf, read, viewOf, viewsOf } from './content.js';
 import { actOn, outdated } from './dialog.js';
 import { difference } from './diff.js';
 import { add, button, h, link, notice, stored } from './dom.js';
-import { editor, ifUnchanged } from './editor.js';
+import { editor, ifUnchanged, leaseEffect } from './editor.js';
 import { count, hex, size } from './format.js';
 import { history } from './history.js';
 import { path } from './keys.js';
@@ -144,8 +144,7 @@ async function restore(key, old) {
   const isDone = await actOn(() => get(key), kv => ({
     title: `Restore revision ${count(old.mod_revision)}`,
     about: [
-      h('p', null,
-        `The old value is written as a new revision, ${kv?.lease ? 'under the current' : 'without a'} lease:`),
+      h('p', null, 'The old value is written as a new revision. ', leaseEffect(kv, kv?.lease)),
       difference(fromBase64(kv?.value), fromBase64(old.value)),
     ],
     confirm: 'Restore',

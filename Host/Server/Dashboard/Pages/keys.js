@@ -67,7 +67,7 @@ export default async function render(content, where, signal) {
 
   function finish(fresh, hasMore) {
     if (rows.children.length === 0) {
-      more.replaceChildren(h('div.empty', null, h('p', null, place.prefix.length || place.from ? 'No keys found.' : 'The store is empty.'),
+      more.replaceChildren(h('div.empty', null, h('p', null, nothingAt(place)),
         h('p', null, link('Create the first one', to('key', { new: '1', k: place.prefix })))));
       return;
     }
@@ -89,6 +89,9 @@ export default async function render(content, where, signal) {
     }
   }
 }
+
+export const nothingAt = ({ prefix, from, to: until }) =>
+  [prefix, from, until].some(bound => bound?.length) ? 'No keys found.' : 'The store is empty.';
 
 /** The search form: a prefix, or a range in collapsible fields. `typed` returns the place that the fields name. */
 function search(place) {

@@ -1,6 +1,6 @@
 // The v2 keys page, for clusters that serve the v2 API. Its keyspace is separate from v3's.
 
-import { ApiError, v2 } from './api.js';
+import { v2 } from './api.js';
 import { act, actOn } from './dialog.js';
 import { add, button, h, link, notice, sample, stored } from './dom.js';
 import { withEndingsOf } from './draft.js';
@@ -9,6 +9,7 @@ import { go, to } from './links.js';
 import { readAt } from './refresh.js';
 
 const directoryNotEmpty = 108;
+const hiding = 'The v2 API does not list keys whose names begin with _.';
 
 const get = async (path, fields) => (await v2('GET', path, { sorted: 'true', quorum: 'true', ...fields })).node;
 
@@ -39,13 +40,13 @@ const folder = ({ nodes = [] }, path) => [
   h('div.buttons', null, button('Create a key\u2026', () => create(path)),
     path !== '/' && button('Delete this folder\u2026', () => remove(path), { kind: 'danger' }),
     readAt()),
-  nodes.length === 0 ? h('div.empty', null, h('p', null, 'This folder is empty.')) : h('div.scroll', { tabindex: 0, role: 'region', 'aria-label': 'List of keys' }, h('table', null,
+  nodes.length === 0 ? h('div.empty', null, h('p', null, 'No keys are listed here. ', hiding)) : h('div.scroll', { tabindex: 0, role: 'region', 'aria-label': 'List of keys' }, h('table', null,
     h('thead', null, h('tr', null, ['Key', 'Modified at', 'Size', 'Expires'].map(name => h('th', { scope: 'col' }, name)))),
     h('tbody', null, nodes.map(node => h('tr', null,
       h('th', { scope: 'row' }, h('a', { href: to('v2', { path: node.key }) }, stored(node.key.split('/').at(-1) + (node.dir ? '/' : '')))),
       h('td', { 'data-name': 'Modified at' }, `index ${count(node.modifiedIndex)}`),
       h('td', { 'data-name': 'Size' }, node.dir ? '\u2013' : size(new Blob([node.value]).size)),
-      h('td', { 'data-name': 'Expires' }, node.expiration ? moment(node.expiration) : 'never')))))),
+      h('td', { 'data-name': 'Expires' }, node.expiration ? moment(node.expiration) : 'no TTL of its own')))))),
 ];
 
 const leaf = (node, path) => [
@@ -65,7 +66,7 @@ async function change(dialog, path) {
 
 const create = path => change(act({
   title: 'Create a key',
-  fields: [{ name: 'name', label: 'Name', required: true, hint: 'Slashes create folders.' }, { name: 'value', label: 'Value', type: 'textarea' }, { name: 'ttl', label: 'TTL in seconds', type: 'number', hint: 'Leave empty for no expiry.' }],
+  fields: [{ name: 'name', label: 'Name', required: true, hint: 'Slashes create folders.' }, { name: 'value', label: 'Value', type: 'textarea' }, { name: 'ttl', label: 'TTL in seconds', type: 'number', hint: 'Leave empty for none. A key also expires with its folders.' }],
   confirm: 'Create',
   run: ({ name, value, ttl }) =>
     v2('PUT', `${path}/${name}`.replace(/\/+/g, '/'), { value, prevExist: 'false', ...(ttl && { ttl }) }),
@@ -83,7 +84,7 @@ const edit = path => change(actOn(() => get(path), node => node.value.includes('
   about: 'The v2 API replaces bytes that are not UTF-8 when it is read, so saving could change them.',
 } : ({
   title: 'Edit',
-  about: 'Saving fails if another client has modified the key.',
+  about: 'The key keeps its expiry. Saving fails if another client has modified the key.',
   fields: [{ name: 'value', label: 'Value', type: 'textarea', value: node.value }],
   confirm: 'Save',
   isConditional: true,
@@ -92,15 +93,24 @@ const edit = path => change(actOn(() => get(path), node => node.value.includes('
 
 const leavesOf = ({ dir, nodes = [], key }) => dir ? nodes.flatMap(leavesOf) : [key];
 
-/** A recursive delete would also take the keys that no listing shows, so each is deleted by itself. */
+/**
+ * A recursive delete would also take the keys that no listing shows, so each is deleted by itself. Returns the
+ * innermost folders that stay for such keys.
+ */
 export async function removeListed({ dir, nodes = [], key, modifiedIndex }) {
+  const kept = [];
   for (const node of nodes) {
-    await removeListed(node);
+    kept.push(...await removeListed(node));
   }
-  await v2('DELETE', key, dir ? { dir: 'true' } : { prevIndex: modifiedIndex }).catch(failure => {
-    throw failure.code !== directoryNotEmpty ? failure : new ApiError(
-      `${key} stays, because it has new keys, or hidden ones whose names begin with _`, failure.code, failure.status);
-  });
+  if (kept.length === 0) {
+    await v2('DELETE', key, dir ? { dir: 'true' } : { prevIndex: modifiedIndex }).catch(failure => {
+      if (failure.code !== directoryNotEmpty) {
+        throw failure;
+      }
+      kept.push(key);
+    });
+  }
+  return kept;
 }
 
 const withoutTimes = ({ dir, nodes, key, modifiedIndex }) =>
@@ -112,8 +122,14 @@ const remove = path => change(actOn(async () => withoutTimes(await get(path, { r
     h('p', null, `${many(leavesOf(node).length, 'key')} will be deleted. `,
       'The v2 API keeps no history to restore a value from.'),
     sample(leavesOf(node)),
+    node.dir && h('p', null, hiding, ' They stay, and so do their folders.'),
   ],
   confirm: 'Delete',
   danger: true,
-  run: () => removeListed(node),
+  run: async () => {
+    const kept = await removeListed(node);
+    if (kept.length > 0) {
+      notice(`The listed keys are deleted. These folders stay, for hidden or new keys: ${kept.join(', ')}`, true);
+    }
+  },
 })), path.replace(/\/[^/]*$/, '') || '/');

@@ -15,6 +15,7 @@ namespace ActorEtcd.Specs.Processes.Host.Server.Dashboard;
 /// Every page and an open question of each kind, in tabs of one browser, while something happens to the cluster.
 /// Afterwards each page must agree with the store, and each action must do what its question showed.
 /// </summary>
+/// <remarks><c>ACTOR_ETCD_SPECS_CONDITION</c> names the only condition to run, such as <c>Compaction</c>.</remarks>
 [Trait("Category", "Long")]
 public sealed class DashboardCrossSpec(Browser browser, ITestOutputHelper output) : IClassFixture<Browser>
 {
@@ -64,7 +65,9 @@ public sealed class DashboardCrossSpec(Browser browser, ITestOutputHelper output
         }
 
         string address = beside?.Address ?? cluster.Members[0].Endpoint;
-        foreach (Condition condition in Enum.GetValues<Condition>())
+        string? only = Environment.GetEnvironmentVariable("ACTOR_ETCD_SPECS_CONDITION");
+        Condition[] conditions = only is null ? Enum.GetValues<Condition>() : [Enum.Parse<Condition>(only)];
+        foreach (Condition condition in conditions)
         {
             var round = new Round(cluster, condition, hasUsers: tokens is not null, async path =>
             {

@@ -52,6 +52,54 @@ public sealed class DashboardRestartSpec(Browser browser) : IClassFixture<Browse
     }
 
     [BrowserFact]
+    public async Task Another_user_sees_nothing_of_the_last_one_and_no_page_asks_for_v2_keys_unbidden()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
+        await new OtherClient(server.Channel).PutAsync("/k", "1");
+        await GuardedServer.EnableWithUserAsync(server.Channel);
+        IPage page = await browser.OpenAsync(server.Process.Endpoint, "key?k=/k");
+        await page.SignInAsync();
+        await page.EditAsync("mine");
+        await Expect(page.Versions()).ToHaveCountAsync(1);
+
+        await server.Process.KillAsync();
+        await server.Process.StartAndWaitAsync();
+        await page.SignInAsync("u", "pw");
+        await page.ShowsAsync("u lacks permission");
+        await Expect(page.Editor().Or(page.Versions())).ToHaveCountAsync(0);
+
+        // The member would count the refusals, and diagnose would report them.
+        string[] urls = await page.EvaluateAsync<string[]>("performance.getEntriesByType('resource').map(e => e.name)");
+        Assert.DoesNotContain(urls, static url => url.Contains("/v2/keys", StringComparison.Ordinal));
+    }
+
+    [BrowserFact]
+    [Trait("Category", "Long")]
+    public async Task Live_of_the_standalone_dashboard_leaves_a_member_that_freezes()
+    {
+        await using var cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
+        await using var dashboard = await DashboardProcess.StartAsync(cluster.Endpoints);
+        IPage live = await browser.OpenAsync(dashboard.Address, "watch");
+        await live.ShowsAsync("Watching for changes.");
+        using var http = new HttpClient();
+        string[] metrics = await Task.WhenAll(
+            cluster.Members.Select(member => http.GetStringAsync(new Uri($"{member.Settings.ClientUrl}/metrics"))));
+        int watched = Array.FindIndex(
+            metrics, static text => text.Contains("\netcd_debugging_mvcc_watcher_total 1", StringComparison.Ordinal));
+        cluster.Members[watched].Pause();
+        try
+        {
+            await using var other = await OtherClient.ConnectAsync(cluster.Members[(watched + 1) % 3], asRoot: false);
+            await other.PutAsync("/during", "1");
+            await live.ShowsAsync("/during");
+        }
+        finally
+        {
+            cluster.Members[watched].Resume();
+        }
+    }
+
+    [BrowserFact]
     public async Task Member_is_alive_after_its_restart_and_down_at_once_after_its_end_and_locks_need_a_quorum()
     {
         await using var cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);

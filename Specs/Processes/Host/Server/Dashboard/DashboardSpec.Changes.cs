@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Support;
@@ -192,6 +193,46 @@ public abstract partial class DashboardSpec
 
         var node = (await (await page.APIRequest.DeleteAsync(url)).JsonAsync())!.Value.GetProperty("prevNode");
         Assert.InRange(node.GetProperty("ttl").GetInt32(), 3000, 3600);
+    }
+
+    [BrowserFact]
+    public async Task Deletion_that_was_sent_to_a_stalled_member_offers_no_cancel_and_reports_its_end()
+    {
+        await PutAsync("/stalled", "1");
+        IPage page = await browser.OpenAsync(Address, "key?k=/stalled");
+        await page.Button("Delete\u2026").ClickAsync();
+        await Expect(page.Button("Delete")).ToBeVisibleAsync();
+        desk.Server.Process.Pause();
+        try
+        {
+            await page.Button("Delete").ClickAsync();
+            await Expect(page.Question()).ToContainTextAsync("has been sent");
+            await page.Button("Close").ClickAsync();
+            await Expect(page.Locator("#notices")).ToContainTextAsync("cannot be cancelled");
+        }
+        finally
+        {
+            desk.Server.Process.Resume();
+        }
+
+        await Expect(page.Locator("#notices")).ToContainTextAsync("Deleted");
+    }
+
+    [BrowserFact]
+    public async Task Action_that_failed_halfway_is_not_called_undone_and_refreshes_its_page()
+    {
+        IPage page = await browser.OpenAsync(Address, "v2");
+        await page.APIRequest.PutAsync($"http://{desk.Server.Process.Endpoint}/v2/keys/lost/a?value=1");
+        await page.APIRequest.PutAsync($"http://{desk.Server.Process.Endpoint}/v2/keys/lost/b?value=1");
+        await page.EvaluateAsync(GoTo, "#/v2?path=/lost");
+        await page.RouteAsync(new Regex("/lost/b"), static route => route.AbortAsync(), new() { Times = 1 });
+        await ConfirmAsync(page, "Delete this folder\u2026", "Delete");
+        await page.ShowsAsync("may or may not have been made");
+        await page.Button("Delete").ClickAsync();
+        await page.ShowsAsync("possibly through the attempt that failed");
+        await page.Button("Cancel").ClickAsync();
+        await Expect(page.Locator("tbody th")).ToHaveTextAsync(["b"]);
+        await page.APIRequest.DeleteAsync($"http://{desk.Server.Process.Endpoint}/v2/keys/lost?recursive=true");
     }
 
     [BrowserFact]

@@ -296,7 +296,7 @@ public abstract partial class DashboardSpec(Browser browser, Desk desk) : IClass
         await page.GetByRole(AriaRole.Button, new() { Name = "Save" }).ClickAsync();
         await Expect(page.Locator("pre.value")).ToHaveTextAsync("shut");
         await ConfirmAsync(page, "Delete\u2026", "Delete");
-        await Expect(page.GetByText("This folder is empty.")).ToBeVisibleAsync();
+        await Expect(page.GetByText("No keys are listed here.")).ToBeVisibleAsync();
     }
 
     [BrowserFact]
