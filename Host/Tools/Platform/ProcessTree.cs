@@ -44,6 +44,9 @@ internal sealed partial class ProcessTree : IDisposable
     /// <summary>The tree of another process's command, which a <see cref="TreeWatchdog"/> has marked.</summary>
     public ProcessTree(Func<int, bool> isMarked) => _isMarked = isMarked;
 
+    /// <summary>The command must get them.</summary>
+    public KeyValuePair<string, string>[] Variables => _watchdog is null ? [] : [_watchdog.Variable];
+
     public void Track(ChildProcess command)
     {
         _watchdog?.EndMarking();

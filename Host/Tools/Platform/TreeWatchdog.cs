@@ -10,11 +10,14 @@ namespace ActorEtcd.Host.Tools.Platform;
 /// <remarks>
 /// By then the orphans belong to init, and a daemon has left its session, descriptors and environment behind. So the
 /// command carries a mark that all descendants inherit: a random value of RLIMIT_LOCKS, which Linux does not enforce.
+/// PAM resets that limit in su and runuser, so the mark is also in a variable.
 /// </remarks>
 internal sealed partial class TreeWatchdog
 {
     /// <summary>The hidden command of the program that runs the watchdog.</summary>
     public const string Command = "__watchdog";
+
+    private const string MarkVariable = "ACTOR_ETCD_LOCK_MARK";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -30,10 +33,11 @@ internal sealed partial class TreeWatchdog
     {
         _former = ResourceLimit.Of(ResourceLimit.FileLocks) ?? default;
         long mark = Random.Shared.NextInt64((long)Math.Min((ulong)_former.Hard, long.MaxValue));
+        Variable = new(MarkVariable, mark.ToString(CultureInfo.InvariantCulture));
         string[] arguments =
         [
             "actor-etcd", .. OwnedProcess.AssemblyArguments, Command,
-            Environment.ProcessId.ToString(CultureInfo.InvariantCulture), mark.ToString(CultureInfo.InvariantCulture),
+            Environment.ProcessId.ToString(CultureInfo.InvariantCulture), Variable.Value,
         ];
 
         // A runtime that is killed would leave its diagnostic sockets behind.
@@ -47,6 +51,9 @@ internal sealed partial class TreeWatchdog
         _ = (_former with { Soft = (nuint)mark }).TrySet(ResourceLimit.FileLocks);
     }
 
+    /// <summary>The command must get it.</summary>
+    public KeyValuePair<string, string> Variable { get; }
+
     /// <summary>The watchdog's own process.</summary>
     public static Task<int> RunAsync(string parent, string mark)
     {
@@ -55,7 +62,7 @@ internal sealed partial class TreeWatchdog
             Thread.Sleep(PollInterval);
         }
 
-        using var tree = new ProcessTree(id => MarkOf(id) == mark);
+        using var tree = new ProcessTree(id => HasMark(id, mark));
         return Task.FromResult(tree.StopAsync(mustKill: static () => true).Wait(KillTimeout) ? 0 : 1);
     }
 
@@ -64,18 +71,20 @@ internal sealed partial class TreeWatchdog
 
     public void Dismiss() => PosixSpawn.End(_id);
 
-    private static string? MarkOf(int id)
+    private static bool HasMark(int id, string mark)
     {
+        string process = $"/proc/{id.ToString(CultureInfo.InvariantCulture)}";
         try
         {
-            return File.ReadLines($"/proc/{id.ToString(CultureInfo.InvariantCulture)}/limits")
-                .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-                .FirstOrDefault(static words => words is ["Max", "file", "locks", _, ..])?[3];
+            return File.ReadLines($"{process}/limits")
+                    .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+                    .Any(words => words is ["Max", "file", "locks", var soft, ..] && soft == mark)
+                || File.ReadAllText($"{process}/environ").Split('\0').Contains($"{MarkVariable}={mark}");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             // The process has exited, or belongs to another user.
-            return null;
+            return false;
         }
     }
 

@@ -78,6 +78,7 @@ internal static class LockCommand
         try
         {
             using var tree = new ProcessTree(ownsProcess: context.Console.IsProcess);
+            added = added.Concat(tree.Variables);
             exit = await context.Console.ExecuteAsync(command, added, process => SuperviseAsync(context, session, tree, process))
                 .ConfigureAwait(false);
         }

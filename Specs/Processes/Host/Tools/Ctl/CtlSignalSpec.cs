@@ -61,6 +61,20 @@ public sealed class CtlSignalSpec
     }
 
     [Fact]
+    public async Task Lock_that_is_killed_takes_along_a_command_that_resets_its_limits_as_su_does()
+    {
+        await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
+        await using var holder = new RunningCtl(
+            server.Process.Endpoint,
+            "lock", "job", "--ttl=600", "--", "prlimit", "--locks=100:", "sh", "-c", $"env -i sh -c '{Job}' & wait");
+        await holder.LineAsync("started");
+        await holder.SignalAsync("KILL");
+
+        // This waits for every process that has inherited the output.
+        Assert.NotEqual(0, await holder.ExitCodeAsync());
+    }
+
+    [Fact]
     public async Task Lock_whose_command_has_exited_leaves_its_background_process_running()
     {
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd);
