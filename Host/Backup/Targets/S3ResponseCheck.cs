@@ -43,13 +43,15 @@ internal sealed class S3ResponseCheck(HttpMessageHandler inner) : DelegatingHand
         return request.Method.Method switch
         {
             "PUT" when tag is null => "without an ETag",
-            "PUT" => content.ContentLength == 0 || IsSumOf(request, tag) ? null : "with a page",
+            "PUT" when IsSumOf(request, tag) => null,
+            "PUT" when content.ContentLength != 0 => "with a page",
+            "PUT" => HasRequestId(response) ? null : "without the object's MD5 sum or a request id",
             "DELETE" when response.StatusCode == HttpStatusCode.NoContent => null,
             "DELETE" => content.ContentLength == 0 && HasRequestId(response) ? null : "instead of 204",
 
             // Only the reads of objects have a range.
             "GET" when !request.Headers.Contains("Range") => null,
-            _ when IsPage(response) => "with a page",
+            _ when HasTypeOfPage(response) => "with a page",
             _ when isPart && content.ContentRange is { } range
                 => range.From == 0 && (range.Length is null || range.To + 1 == range.Length) ? null : "for a part",
             _ => tag is null ? "without an ETag" : null,
@@ -75,12 +77,16 @@ internal sealed class S3ResponseCheck(HttpMessageHandler inner) : DelegatingHand
         => request.Content?.Headers.ContentMD5 is { } sum
             && tag.Equals(Convert.ToHexString(sum), StringComparison.OrdinalIgnoreCase);
 
-    private static bool HasRequestId(HttpResponseMessage response) => response.Headers.Contains("x-amz-request-id");
+    private static bool HasRequestId(HttpResponseMessage response)
+        => response.Headers.Contains("x-amz-request-id") || response.Headers.Contains("x-guploader-uploadid");
 
-    // No object is stored with these types, and errors are XML. Some services label an empty body as HTML.
+    // Some services label the empty body of a write or an error as HTML.
     private static bool IsPage(HttpResponseMessage response)
-        => response.Content.Headers is { ContentLength: not 0 } body
-            && body.ContentType?.MediaType?.ToUpperInvariant() is "TEXT/HTML" or "APPLICATION/JSON";
+        => response.Content.Headers.ContentLength != 0 && HasTypeOfPage(response);
+
+    // No object is stored with these types, and errors are XML.
+    private static bool HasTypeOfPage(HttpResponseMessage response)
+        => response.Content.Headers.ContentType?.MediaType?.ToUpperInvariant() is "TEXT/HTML" or "APPLICATION/JSON";
 }
 
 /// <summary>Something other than the bucket may have responded, so the request's outcome is unknown.</summary>

@@ -212,7 +212,7 @@ public sealed class BucketRecordsSpec : IDisposable
             Missing => FakeBucket.Error(404, "NoSuchKey"),
             not null => FakeBucket.Error(412, "PreconditionFailed"),
             _ when _isFull && request.Verb == "PUT" => FakeBucket.Error(400, "QuotaExceeded"),
-            _ => serve() with { Headers = Tag() is { } tag ? $"ETag: {tag}\r\n" : "" },
+            _ => serve() with { Headers = Tag() is { } tag ? $"ETag: {tag}\r\nx-amz-request-id: 1\r\n" : "" },
         };
 
         string? Tag() => _bucket.Objects.TryGetValue(request.Key, out var content)

@@ -21,6 +21,7 @@ public sealed class S3ResponseCheckSpec : IDisposable
     [Theory]
     [InlineData(200, Html, Page)]
     [InlineData(200, Html + Tag, Page)]
+    [InlineData(200, Html + Tag, "")]
     [InlineData(206, Html + Tag + "Content-Range: bytes 0-45/46\r\n", Page)]
     [InlineData(200, "Content-Type: application/json\r\n" + Tag, "{}")]
     [InlineData(200, RequestId, "<Error><Code>InternalError</Code></Error>")]
@@ -86,7 +87,8 @@ public sealed class S3ResponseCheckSpec : IDisposable
             {
                 Headers = $"ETag: \"{new string('0', 32)}\"\r\nx-amz-server-side-encryption: aws:kms\r\n{RequestId}",
             },
-            ("labels empty bodies as HTML", "PUT" or "DELETE", var usual) => usual with { Headers = Tag + Html },
+            ("labels empty bodies as HTML", "PUT" or "DELETE", var usual)
+                => usual with { Headers = Tag + Html + "X-GUploader-UploadID: 1\r\n" },
             ("confirms with a body", "PUT", var usual) => usual with { Body = [.. "OK"u8] },
             ("deletes with 200", "DELETE", _) => new(200, "") { Headers = RequestId },
             ("loses its ETags", "GET", { Status: 200, Body: var body }) when request.Key.Length > 0
