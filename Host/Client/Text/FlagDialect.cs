@@ -44,7 +44,7 @@ internal sealed record FlagDialect(Func<string, Exception> Error, Func<string, s
             else
             {
                 var (name, value) = Split(Expand?.Invoke(word) ?? word);
-                var flag = flags.FirstOrDefault(flag => flag.IsNamed(name)) ?? throw Error(Unknown(name));
+                var flag = flags.FirstOrDefault(flag => flag.IsNamed(name)) ?? throw Error(Unknown(WithoutValue(name)));
                 set(flag, name, value ?? BareValue(flag, rest) ?? throw Error(Missing(name)));
             }
         }
@@ -66,9 +66,12 @@ internal sealed record FlagDialect(Func<string, Exception> Error, Func<string, s
     }
 
     // The value of a misspelled flag may be a password.
-    private static string WithoutValue(string word) => word.IndexOf('=', StringComparison.Ordinal) is > 2 and var equals
-        ? word[..equals]
-        : word;
+    private static string WithoutValue(string word) => word.AsSpan().IndexOfAny('=', ':', ' ') switch
+    {
+        > 0 and var end when word[end] != '=' => word[..(end + 1)] + "...",
+        > 2 and var end => word[..end],
+        _ => word,
+    };
 
     private static string? BareValue(IFlag flag, Queue<string> rest) => flag.IsSwitch ? "true" : rest.TryDequeue(out var next) ? next : null;
 
@@ -80,7 +83,7 @@ internal sealed record FlagDialect(Func<string, Exception> Error, Func<string, s
         {
             var (letter, tail) = (word[i], word[(i + 1)..]);
             var flag = flags.FirstOrDefault(flag => flag.Short == letter)
-                ?? throw Error($"unknown shorthand flag: '{letter}' in {WithoutValue(word)}");
+                ?? throw Error($"unknown shorthand flag: '{letter}' in {word[..(i + 1)]}");
             value = tail.StartsWith('=') ? tail[1..] : flag.IsSwitch || tail.Length == 0 ? null : tail;
             set(flag, letter.ToString(), value ?? BareValue(flag, rest) ?? throw Error($"flag needs an argument: '{letter}' in {word}"));
         }

@@ -13,6 +13,9 @@ internal sealed class YamlFile
     private const string TextTag = "tag:yaml.org,2002:str";
     private const string Merge = "<<";
 
+    /// <summary>It omits the name, which may be a password.</summary>
+    private const string UnknownAnchor = "unknown anchor referenced; put a value that begins with * in quotes";
+
     private readonly Parser _parser;
     private readonly Dictionary<AnchorName, YamlValue> _anchors = [];
 
@@ -82,7 +85,7 @@ internal sealed class YamlFile
         {
             return _anchors.TryGetValue(alias.Value, out var known)
                 ? known
-                : throw new YamlException(alias.Start, alias.End, $"unknown anchor '{alias.Value}' referenced");
+                : throw new YamlException(alias.Start, alias.End, UnknownAnchor);
         }
 
         var node = _parser.Require<NodeEvent>();

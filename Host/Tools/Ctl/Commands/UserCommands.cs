@@ -83,6 +83,18 @@ internal static class UserCommands
     public static async Task PasswordAsync(CtlContext context)
     {
         string name = One(context, "user passwd command requires user name as its argument");
+        if (name.Contains(':', StringComparison.Ordinal))
+        {
+            // Unless a user has this name, it is NAME:PASSWORD, which neither a prompt nor a member's log may show.
+            await using var client = await context.ConnectAsync().ConfigureAwait(false);
+            var known = await client.CallAsync(AdminMethods.UserList, new(), context.CommandTimeout, isRead: true)
+                .ConfigureAwait(false);
+            if (!known.Users.Contains(name))
+            {
+                throw CtlException.BadArguments("user name not found; give only the name, and then type the password");
+            }
+        }
+
         var request = new AuthUserChangePasswordRequest
         {
             Name = name,

@@ -52,6 +52,11 @@ internal static class V2AuthCommands
     public static async Task ChangePasswordAsync(V2Context context)
     {
         string user = Name(context, "Please provide a username");
+        if (user.Contains(':', StringComparison.Ordinal))
+        {
+            throw Refusal("Please provide only a username, and then type the password");
+        }
+
         using var client = await context.ConnectAsync().ConfigureAwait(false);
         await SendAsync(client, HttpMethod.Put, $"/users/{Escaped(user)}", User(user).Field("password", Ask(context)).Raw("roles", "null").End(), mustExist: true).ConfigureAwait(false);
         context.Out.WriteLine("Password updated");

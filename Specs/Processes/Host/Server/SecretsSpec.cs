@@ -93,6 +93,16 @@ public sealed class SecretsSpec : IDisposable
         Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(log) == Private);
     }
 
+    [Fact]
+    public async Task Password_that_yaml_takes_for_an_alias_is_not_shown()
+    {
+        await using var run = await ServerRun.ToEndAsync(
+            [$"--config-file={Write("etcd.yml", $"discovery-password: *{Mark}yaml")}"]);
+
+        Assert.Contains("line 1: unknown anchor", run.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain(Mark, run.Log, StringComparison.Ordinal);
+    }
+
     private string ValueOf(string flag) => flag switch
     {
         "discovery-user" => $"joiner:{Mark}{flag}",
@@ -134,8 +144,16 @@ public sealed class SecretsSpec : IDisposable
             ["ETCDCTL_PASWORD"] = $"{Mark}misspelled",
         };
         await RunAsync($"user add old:{Mark}v2\"{Mark}quoted", v2);
+        await RunAsync($"user passwd old:{Mark}passwd", v2, succeeds: false);
+        await RunAsync($"-uold:{Mark}short ls", v2, succeeds: false);
         await RunAsync($"user add root:{Mark}root");
         await RunAsync($"user add app --new-user-password={Mark}app");
+        await RunAsync($"user passwd app:{Mark}passwd", succeeds: false);
+        await RunAsync("user add system:node --new-user-password=first");
+        await RunAsync("user passwd system:node --interactive=false");
+        await RunAsync($"-uroot:{Mark}short get k", succeeds: false);
+        await RunAsync($"-p{Mark}short get k", succeeds: false);
+        await RunAsync($"--user:root:{Mark}colon get k", succeeds: false);
         await RunAsync("auth enable");
         await RunAsync("put k v", login);
         await RunAsync($"--user=root:{Mark}root user list");
