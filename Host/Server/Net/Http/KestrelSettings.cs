@@ -1,6 +1,8 @@
+using System.Text;
 using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Host.Server.Net.Http2;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Net.Http.Headers;
 
 namespace ActorEtcd.Host.Server.Net.Http;
 
@@ -18,6 +20,10 @@ internal static class KestrelSettings
 
         // The host in an absolute request target overrides the Host header.
         settings.AllowHostHeaderOverride = true;
+
+        // Kestrel's own decoding refuses a value that is not UTF-8; this one replaces such bytes.
+        settings.RequestHeaderEncodingSelector = static name
+            => name.Equals(HeaderNames.ContentLength, StringComparison.OrdinalIgnoreCase) ? null : Encoding.UTF8;
         KestrelServerLimits limits = settings.Limits;
         limits.MaxRequestBodySize = null;
         limits.MinRequestBodyDataRate = new MinDataRate(BodyBytesPerSecondMin, TimeSpan.FromSeconds(ClientDeadlines.Normal.Request));

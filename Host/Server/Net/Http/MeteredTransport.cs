@@ -13,7 +13,7 @@ namespace ActorEtcd.Host.Server.Net.Http;
 /// <summary>
 /// Charges what Kestrel buffers for an HTTP/1.1 connection: the request line and headers, and responses that the client has not read.
 /// Handlers charge request bodies themselves. Since it knows where requests begin and end, it also applies
-/// <see cref="HalfClose"/> and <see cref="Http10Method"/>.
+/// <see cref="HalfClose"/> and <see cref="RequestLineShim"/>.
 /// </summary>
 internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
 {
@@ -22,7 +22,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
     private readonly ClientAccount _account;
     private readonly IConnectionLifetimeNotificationFeature? _lifetime;
     private readonly HalfClose _halfClose;
-    private readonly Http10Method _method = new();
+    private readonly RequestLineShim _line = new();
     private readonly Reader _input;
     private readonly Writer _output;
 
@@ -32,7 +32,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         _account = account;
         _lifetime = lifetime;
         _halfClose = halfClose;
-        _input = new Reader(inner.Input, account, halfClose, _method);
+        _input = new Reader(inner.Input, account, halfClose, _line);
         _output = new Writer(inner.Output, new BufferCharge(account), halfClose);
     }
 
@@ -65,7 +65,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
     public void BeginRequest(IFeatureCollection request)
     {
         IHttpRequestFeature head = request.GetRequiredFeature<IHttpRequestFeature>();
-        _method.BeginRequest(head);
+        _line.BeginRequest(head);
         _halfClose.BeginRequest(head.Path);
         IHeaderDictionary headers = head.Headers;
         _input.BodyBytesLeft = headers.ContentLength ?? (headers.TransferEncoding.Count > 0 || headers.Upgrade.Count > 0 ? UnknownLength : 0);
@@ -74,7 +74,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
     /// <summary>The handler has returned. Kestrel now discards what it left of the body.</summary>
     public void EndRequest(IFeatureCollection request)
     {
-        _method.EndRequest();
+        _line.EndRequest();
         _halfClose.EndRequest();
         _input.ReleaseHeaders();
         if (_input.BodyBytesLeft < UnknownLength / 2)
@@ -107,7 +107,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         }
     }
 
-    private sealed class Reader(PipeReader inner, ClientAccount account, HalfClose halfClose, Http10Method method)
+    private sealed class Reader(PipeReader inner, ClientAccount account, HalfClose halfClose, RequestLineShim line)
         : PipeReader
     {
         private readonly BufferCharge _charge = new(account);
@@ -172,7 +172,7 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
             bool hasNewBytes = _buffer.Length > _examined;
             if (BodyBytesLeft == 0)
             {
-                method.Hide(_buffer);
+                line.Hide(_buffer);
             }
             else if (hasNewBytes)
             {

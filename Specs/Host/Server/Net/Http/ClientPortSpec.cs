@@ -107,6 +107,24 @@ public sealed class ClientPortSpec
     }
 
     [Fact]
+    public async Task Query_and_header_outside_ascii_are_served_and_leave_the_next_request_alone()
+    {
+        await using GrpcTestServer server = await StartAsync();
+        using Socket socket = await ConnectAsync(server.EndPoint);
+        byte[] requests =
+        [
+            .. "GET /echo?v=Z\u00fcrich HTTP/1.1\r\nHost: x\r\nUser-Agent: "u8, 0xfc, .. "\r\n\r\n"u8,
+            .. "GET /echo?v=Zxxrich HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"u8,
+        ];
+        await socket.SendAsync(requests);
+
+        using var reader = new StreamReader(new NetworkStream(socket));
+        string responses = await reader.ReadToEndAsync().WaitAsync(WaitTimeout);
+
+        Assert.Matches("(?s)Z\u00fcrich.*Zxxrich", responses);
+    }
+
+    [Fact]
     public async Task First_line_that_is_not_http_closes_the_connection_without_a_response()
     {
         await using GrpcTestServer server = await StartAsync();
@@ -190,7 +208,8 @@ public sealed class ClientPortSpec
             router => Routes(router));
 
     private static HttpRouter Routes(HttpRouter router) =>
-        router.Map("/hello", call => call.RespondAsync(200, "text/plain", "hello"));
+        router.Map("/hello", call => call.RespondAsync(200, "text/plain", "hello"))
+            .Map("/echo", call => call.RespondAsync(200, "text/plain", call.Query["v"].ToString()));
 
     private static async Task EndOfConnectionAsync(Socket socket)
     {
