@@ -174,7 +174,7 @@ internal sealed class SpaceAlarmActor : UntypedActor, IWithTimers
         else
         {
             _log.Warning(
-                "database space exceeded: {0} live bytes with a quota of {1}, raising alarm NOSPACE",
+                "database space exceeded: keys and history take {0} of {1} bytes, raising alarm NOSPACE",
                 LiveBytes,
                 _settings.QuotaBytes);
         }

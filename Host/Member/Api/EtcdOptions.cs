@@ -67,7 +67,7 @@ public sealed class EtcdOptions
     /// <summary>How long a follower waits for the leader before it starts an election.</summary>
     public TimeSpan? ElectionTimeout { get; set; }
 
-    /// <summary>The storage quota in live bytes.</summary>
+    /// <summary>The storage quota, in bytes of keys and history.</summary>
     public long? QuotaBytes { get; set; }
 
     /// <summary>The part of the heap limit for the key index, leases and users, from 1 to 100; 40 by default.</summary>
