@@ -275,7 +275,7 @@ internal sealed class Applier : ILeaseSet
                 StandbyRequest standby => (ApplyStandby(standby, entry.Term), EtcdError.None),
                 QuotaRequest quota => (_store.ChangeQuota(quota), EtcdError.None),
                 DeclareUsersRequest declare => (Declare(declare), EtcdError.None),
-                BumpRequest bump => (new AppliedResult(_store.Bump(bump.Amount)), EtcdError.None),
+                BumpRequest bump => (Bump(bump), EtcdError.None),
                 _ => throw new InvalidOperationException($"cannot apply a command of type {command.GetType()}"),
             };
         }
@@ -426,6 +426,13 @@ internal sealed class Applier : ILeaseSet
         // The standby has attached the keys itself.
         _attachedChanges = _store.Changes.Count;
         return result;
+    }
+
+    private AppliedResult Bump(BumpRequest request)
+    {
+        _store.Bump(request.Amount);
+        _v2.Bump(request.RaisesV2 ? request.Amount : 0, _store.Revision);
+        return new AppliedResult(_store.Revision);
     }
 
     private AppliedResult Declare(DeclareUsersRequest request)

@@ -4,7 +4,9 @@ namespace ActorEtcd.Messages;
 /// Raises the revision and marks it compacted, because writes may have been lost. A forced start logs it. A standby
 /// refuses it like any other write, since its revisions are those of its source.
 /// </summary>
-internal sealed record BumpRequest(long Amount) : RaftCommand
+/// <param name="Amount">What is added to the revision.</param>
+/// <param name="RaisesV2">Whether the index of the v2 store rises too.</param>
+internal sealed record BumpRequest(long Amount, bool RaisesV2 = false) : RaftCommand
 {
     /// <summary>The feature level that introduced it.</summary>
     public const int Level = 7;

@@ -309,6 +309,7 @@ internal static class CommandCodec
                 break;
             case BumpRequest b:
                 writer.Int64(1, b.Amount);
+                writer.Bool(2, b.RaisesV2);
                 break;
             default:
                 throw new InvalidOperationException($"cannot encode {command.GetType()}");
@@ -324,7 +325,7 @@ internal static class CommandCodec
 
     private static CompactionRequest ReadCompaction(ProtoFields fields) => new(fields.Int64(1), fields.Bool(2));
 
-    private static BumpRequest ReadBump(ProtoFields fields) => new(fields.Int64(1));
+    private static BumpRequest ReadBump(ProtoFields fields) => new(fields.Int64(1), fields.Bool(2));
 
     private static LeaseGrantRequest ReadLeaseGrant(ProtoFields fields)
         => new(new LeaseId(fields.Int64(2)), fields.Int64(1));

@@ -96,7 +96,7 @@ internal static class InitialLog
         var entries = recovered.Entries;
         if (settings.RevisionBump > 0 && HadOtherVoters(replayed, self, settings.Raft.InitialConfiguration))
         {
-            var bump = CommandCodec.Encode(requestId: 0, new BumpRequest(settings.RevisionBump));
+            var bump = CommandCodec.Encode(requestId: 0, new BumpRequest(settings.RevisionBump, RaisesV2: true));
             entries = entries.Add(new(recovered.BaseIndex + entries.Length + 1, term, EntryKind.Command, bump));
         }
 

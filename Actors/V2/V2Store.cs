@@ -56,6 +56,31 @@ internal sealed partial class V2Store(V2State state)
         }
     }
 
+    /// <summary>
+    /// Raises the index above those of writes that may have been lost, and clears the history, so that watchers read
+    /// again. Does nothing unless the amount is positive.
+    /// </summary>
+    /// <param name="amount">What is added to the index.</param>
+    /// <param name="revision">
+    /// The raised v3 revision, and the least new index. Only it shows earlier bumps in a state from a snapshot.
+    /// </param>
+    public void Bump(long amount, long revision)
+    {
+        if (amount <= 0)
+        {
+            return;
+        }
+
+        var raised = Math.Min(_state.Index + (ulong)amount, long.MaxValue / 2);
+        var index = Math.Max(_state.Index + 1, Math.Max(raised, (ulong)revision));
+
+        // An empty history would refuse no watch. A refresh marks its start, and matches none.
+        var node = new V2NodeView(V2Path.Cluster, null, index, 0) { IsDirectory = true };
+        var start = new V2Event(V2Action.Update, node, null, index) { IsRefresh = true };
+        _state = _state with { Index = index, History = new V2History([start]) };
+        _notices.Add(new V2Notice(start, []));
+    }
+
     private (V2Event? Event, V2Error? Error) Put(V2Request request)
     {
         var isComparing = request.PrevIndex > 0 || request.PrevValue.Length > 0;

@@ -6,7 +6,7 @@ namespace ActorEtcd.V2;
 /// <summary>
 /// Delivers v2 store events to watchers (etcd: <c>v2store/watcher_hub.go</c>).
 /// <code>
-/// V2Applied    notifies every matching watcher
+/// V2Applied    notifies every matching watcher; a bump closes all
 /// V2Replaced   replays missed events from the history; closes watchers that it no longer covers
 /// V2Watch      responds from the history if it has a match; otherwise, or for a stream, registers the watcher
 /// V2Unwatch    removes the watcher
@@ -35,10 +35,13 @@ internal sealed class V2WatchHubActor(V2Source source) : UntypedActor
         }
     }
 
-    protected override void PostStop()
+    protected override void PostStop() => EndAll();
+
+    private void EndAll()
     {
-        foreach (var watcher in _byWatcher.Keys)
+        foreach (var watcher in _byWatcher.Keys.ToArray())
         {
+            Unsubscribe(watcher);
             watcher.Ended();
         }
     }
@@ -98,6 +101,11 @@ internal sealed class V2WatchHubActor(V2Source source) : UntypedActor
 
         foreach (var notice in applied.Notices)
         {
+            if (notice.IsBump)
+            {
+                EndAll();
+            }
+
             foreach (var removed in notice.Removed)
             {
                 Notify(notice.Event, removed, isRemoved: true);

@@ -15,6 +15,13 @@ internal static class SnapshotHash
         return file.Length % SectorBytes == SHA256.HashSizeInBytes;
     }
 
+    /// <summary>Whether the length is that of a database alone. A file that is cut off can be neither.</summary>
+    public static bool IsAbsent(string path)
+    {
+        using var file = Open(path);
+        return file.Length % SectorBytes == 0;
+    }
+
     /// <exception cref="EtcdDataException">The hash does not match.</exception>
     public static void Verify(string path, Action<long>? progress = null)
     {

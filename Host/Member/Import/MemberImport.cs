@@ -117,7 +117,8 @@ internal static class MemberImport
 
     private static CheckpointManifest Checkpoint(MemberSeed seed, FileSegmentStorage storage)
     {
-        seed.Applier.Store.Bump(seed.RevisionBump);
+        var revision = seed.Applier.Store.Bump(seed.RevisionBump);
+        seed.Applier.V2.Bump(seed.IsV2Bumped ? 0 : seed.RevisionBump, revision);
         var store = storage.Flush(seed.Applier.Store.Capture());
         storage.Retain(store);
         if (seed.RestartsLeases)

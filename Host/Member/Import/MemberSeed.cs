@@ -35,6 +35,9 @@ internal sealed record MemberSeed
     /// <summary>If positive, the revision is raised by this much and marked compacted.</summary>
     public long RevisionBump { get; init; }
 
+    /// <summary>Whether the index of the v2 store is final, so that only the revision is raised.</summary>
+    public bool IsV2Bumped { get; init; }
+
     /// <summary>Whether the state is a past one, after which its leases may have been renewed.</summary>
     public bool RestartsLeases { get; init; }
 

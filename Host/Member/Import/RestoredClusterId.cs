@@ -5,7 +5,7 @@ namespace ActorEtcd.Host.Member.Import;
 /// <summary>
 /// The id of a cluster that starts with data. Raft assumes that members at the same log position have the same state, and every new
 /// cluster starts at the same position. With the data in the id, members that start empty or from other data reject each other.
-/// Every release must compute the same id, so that they can restore members of one cluster.
+/// Every release must compute the same id for the same state, so that they can restore members of one cluster.
 /// </summary>
 internal static class RestoredClusterId
 {
@@ -19,6 +19,9 @@ internal static class RestoredClusterId
         [
             view.HistoryHash, (ulong)view.Revision, (ulong)view.CompactRevision, (ulong)revisionBump, applier.StateDigest, applier.Auth.Revision,
             .. applier.Alarms.Select(static alarm => StateHash.Mix(alarm.Member.Value, (ulong)alarm.Alarm)),
+
+            // Up to 0.8.0 a bump kept the v2 index, which gives another state.
+            .. revisionBump > 0 ? [1UL] : Array.Empty<ulong>(),
         ];
         return contents.Aggregate(emptyClusterId, static (id, part) => StateHash.Mix(id, part));
     }

@@ -154,6 +154,31 @@ internal static class UtlCommands
         return Task.FromResult(CtlExit.Success);
     }
 
+    /// <summary>Opens a member's database, or a snapshot that is intact.</summary>
+    public static EtcdDatabase OpenVerified(string file)
+    {
+        var database = EtcdDatabase.Open(file);
+        try
+        {
+            if (SnapshotHash.IsPresent(file))
+            {
+                OpenSslLibrary.Require();
+                SnapshotHash.Verify(file);
+            }
+            else if (!SnapshotHash.IsAbsent(file))
+            {
+                throw new EtcdDataException($"{file} is corrupt: it is cut off or has extra bytes; save it again");
+            }
+
+            return database;
+        }
+        catch
+        {
+            database.Dispose();
+            throw;
+        }
+    }
+
     private static Task<int> PrintAsync(
         UtlArguments arguments, string command, int wrongCount, Func<EtcdDatabase, IReadOnlyList<UtlField>> compute)
     {
@@ -163,7 +188,7 @@ internal static class UtlCommands
         // An unknown output format is rejected before any work is done.
         var drawsBoxes = VersionOf(arguments) is not { } version || version >= BoxesSince;
         UtlOutput.Check(format);
-        using var database = EtcdDatabase.Open(file);
+        using var database = OpenVerified(file);
         Console.Out.Write(UtlOutput.Format(format, compute(database), drawsBoxes));
         return Task.FromResult(CtlExit.Success);
     }

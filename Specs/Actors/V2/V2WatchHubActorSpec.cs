@@ -122,6 +122,27 @@ public sealed class V2WatchHubActorSpec : LongTimeoutTestKit
         Assert.Equal(["ended", "set /1/a 2", "set /1/a 2", "set /1/b 1"], heard.Order());
     }
 
+    [Theory]
+    [InlineData(0, 101)]
+    [InlineData(500, 500)]
+    public void Bump_ends_watchers_and_refuses_those_from_before_it(long revision, ulong index)
+    {
+        Set("/1/a");
+        Watch("/1/a", since: 30);
+        ExpectMsg("started 1");
+
+        _store.Bump(100, revision);
+        _hub.Tell(new V2Applied(_store.State, _store.DrainNotices()));
+
+        ExpectMsg("ended");
+        Watch("/1/a", since: 30);
+        ExpectMsg("refused 401");
+        Watch("/1/a", since: index + 1);
+        ExpectMsg($"started {index}");
+        Set("/1/a");
+        ExpectMsg($"set /1/a {index + 1}");
+    }
+
     [Fact]
     public void Hub_that_fails_ends_its_watchers_and_the_one_that_it_was_registering()
     {

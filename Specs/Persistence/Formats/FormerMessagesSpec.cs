@@ -59,6 +59,7 @@ public sealed class FormerMessagesSpec : LongTimeoutTestKit
         new QuotaRequest.SetQuota(new PrefixQuota("a/", 1, 2, 3)),
         new QuotaRequest.DeleteQuota("a/"),
         new BumpRequest(1000),
+        new BumpRequest(1000, RaisesV2: true),
         new DeclareUsersRequest(1, 2, "record")
         {
             Users = [new("u", "hash", HasNoPassword: false, ["r"])],

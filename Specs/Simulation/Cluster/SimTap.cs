@@ -107,10 +107,10 @@ internal sealed class SimTap
                 _world.History.Proposed(_member, m.Payloads);
                 break;
             case V2Applied m:
-                _world.V2.Applied(_member, m.State);
+                _world.V2.Applied(_member, m.State, m.Notices);
                 break;
             case V2Replaced m:
-                _world.V2.Applied(_member, m.State);
+                _world.V2.Applied(_member, m.State, []);
                 break;
             case LeasesChanged m:
                 _world.Leases.Changed(m.Changes);

@@ -20,9 +20,15 @@ internal sealed class SimV2(SimWorld world)
     /// <summary>The newest index that a client has seen.</summary>
     public ulong Acknowledged { get; private set; }
 
-    /// <summary>Every index has one event, the same on every member.</summary>
-    public void Applied(SimMember member, V2State state)
+    /// <summary>Every index that no bump skips has one event, the same on every member.</summary>
+    public void Applied(SimMember member, V2State state, IEnumerable<V2Notice> notices)
     {
+        // A bump clears the history of the events in its batch too.
+        foreach (V2Notice cleared in notices.Where(notice => notice.Event.Node.ModifiedIndex < state.History.First))
+        {
+            Take(member, cleared.Event);
+        }
+
         var (runNumber, last) = _members.GetValueOrDefault(member);
         world.Check(
             runNumber != member.RunNumber || state.Index >= last, $"member {member.Number + 1}: the v2 store is at {state.Index} after {last}");
@@ -79,6 +85,11 @@ internal sealed class SimV2(SimWorld world)
             world.Check(
                 _events[(int)index] == text, $"member {member.Number + 1}: v2 event {text}, another member has {_events[(int)index]}");
             return;
+        }
+
+        if (happened.IsRefresh && world.Force.HasHappened)
+        {
+            _events.AddRange(Enumerable.Repeat(string.Empty, (int)(index - Index - 1)));
         }
 
         world.Check(index == Index + 1, $"member {member.Number + 1}: v2 event {index} comes after {Index}");

@@ -105,7 +105,7 @@ internal static class SnapshotCommands
 
         try
         {
-            using var database = EtcdDatabase.Open(path);
+            using var database = UtlCommands.OpenVerified(path);
             context.Printer.Snapshot(SnapshotStatus.Of(database, new Version(3, context.Version.Minor)).Fields());
             return Task.CompletedTask;
         }

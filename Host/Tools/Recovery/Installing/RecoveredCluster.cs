@@ -26,6 +26,9 @@ internal sealed record RecoveredCluster(
     public static RecoveredCluster Of(Applier applier, ISegmentStorage storage, MemberTable members, long revision)
     {
         var seed = MemberSeed.OfNewCluster(MemberId.None, "", members, applier, revision - applier.Store.Revision);
+
+        // It is part of the bundle, so that every release installs the same state.
+        applier.V2.Bump(seed.RevisionBump, revision);
         var state = ReplicatedStateCodec.Encode(applier.CaptureState() with { Members = seed.Members });
         var store = storage.Flush(applier.Store.Capture());
         var checkpoint = new CheckpointManifest(seed.Index, seed.Term, seed.Configuration, store, state);
@@ -47,7 +50,8 @@ internal sealed record RecoveredCluster(
             var state = ReplicatedStateCodec.Decode(Checkpoint.State.Memory);
             var applier = import.Open(Checkpoint.Store with { Segments = [.. saved] }, state, Checkpoint.Configuration);
             var bump = Revision - Checkpoint.Store.Revision;
-            return MemberSeed.OfNewCluster(self, name, state.Members, applier, bump) with { Members = state.Members };
+            var seed = MemberSeed.OfNewCluster(self, name, state.Members, applier, bump);
+            return seed with { Members = state.Members, IsV2Bumped = true };
         }
     }
 

@@ -78,7 +78,8 @@ internal static class BackupRestoreCommand
 
     private static async Task ToSnapshotAsync(BackupInvocation invocation, RestoreTarget target)
     {
-        if (UtlFlags.Restore.FirstOrDefault(flag => flag.Name != "skip-hash-check" && invocation.Flags.IsGiven(flag.Name)) is { } misplaced)
+        var ofMember = UtlFlags.Restore.Where(static flag => flag.Name is not ("skip-hash-check" or "bump-revision"));
+        if (ofMember.FirstOrDefault(flag => invocation.Flags.IsGiven(flag.Name)) is { } misplaced)
         {
             throw CtlException.BadArguments($"--{misplaced.Name} does not apply to --snapshot-file; pass it to the snapshot restore of that file");
         }
@@ -91,11 +92,22 @@ internal static class BackupRestoreCommand
         }
 
         var version = UtlCommands.CompatVersionOf(invocation.Arguments);
-        var (timeline, _) = await ChooseAsync(invocation);
+        long? chosenBump = invocation.Flags.IsGiven("bump-revision")
+            ? invocation.Flags.Number("bump-revision", max: BumpRequest.AmountMax)
+            : null;
+        var (timeline, highest) = await ChooseAsync(invocation);
         using var scratch = new ScratchStore(invocation.ScratchParent(directory), invocation.Progress);
         var state = await RestoreAsync(invocation, timeline, scratch.Import, target);
+
+        // The restore of the file adds the last step, but cannot know of the others.
+        var bump = chosenBump ?? (BumpOver(highest - state.Point.Revision) - BumpRequest.DefaultAmount);
+        var revision = state.Applier.Store.Bump(bump);
         SnapshotExport.Write(state, file, version, invocation.Progress, invocation.Interrupted);
         invocation.Progress.Say($"{Summary(timeline, state)} into {file}");
+        if (bump > 0)
+        {
+            invocation.Progress.Say($"raised the revision to {revision}, and marked it as compacted");
+        }
     }
 
     /// <returns>The chosen timeline, and the highest revision of any.</returns>

@@ -35,6 +35,8 @@ public sealed class ForcedRevisionSpec : NodeSpecBase
             node = await StartAsync();
             Assert.Equal(["kept=v"], await ContentAsync(node));
             Assert.Equal((2 + raised, raised > 0), (node.View.Revision, node.View.CompactRevision == 2 + raised));
+            Assert.InRange((long)node.V2.State.Index, raised, raised + 100);
+            Assert.InRange((long)node.V2.State.History.First, raised, raised + 100);
         }
 
         Assert.Equal(3 + raised, (await node.PutAsync(PutOf("next", "v"))).Revision);
@@ -94,6 +96,19 @@ public sealed class ForcedRevisionSpec : NodeSpecBase
         store.Apply(AppliedStore.Put("key", "v"), alarm, new BumpRequest(amount));
 
         Assert.Equal(revision, new AppliedStore(store.Storage, store.Checkpoint()).Store.Revision);
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1001)]
+    public void Bump_raises_the_v2_index_only_if_its_entry_says_so(bool raisesV2, ulong index)
+    {
+        var store = new AppliedStore();
+
+        store.Apply(new BumpRequest(1000, raisesV2));
+
+        var v2 = new AppliedStore(store.Storage, store.Checkpoint()).Applier.V2.State;
+        Assert.Equal((index, index), (v2.Index, v2.History.First));
     }
 
     private static ImmutableArray<LogEntry> Pair() => InitialLog.EntriesOf(

@@ -1,7 +1,9 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Host.Tools.Restore;
+using ActorEtcd.Host.Tools.Utl;
 using ActorEtcd.Host.Tools.Utl.Backup;
 using ActorEtcd.Messages;
+using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Import;
 using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Specs.Host.Member.Import;
@@ -237,6 +239,45 @@ public sealed class BackupRestoreSpec : IDisposable
     }
 
     [Fact]
+    public async Task Snapshot_file_passes_the_status_check_only_intact_or_as_a_plain_database()
+    {
+        await WriteNineRevisionsAsync();
+        var file = Path.Combine(_dir.Path, "state.db");
+        (await BackupTool.RunAsync("restore", Url, "--snapshot-file", file)).Succeeded();
+        var intact = await File.ReadAllBytesAsync(file);
+        byte[] flipped = [.. intact];
+        flipped[intact.AsSpan().IndexOf("value9"u8)] ^= 1;
+
+        Check(intact);
+        Check(intact[..^32]);
+        Assert.Throws<EtcdDataException>(() => Check(flipped));
+        Assert.Throws<EtcdDataException>(() => Check(intact[..^10]));
+        Assert.Throws<EtcdDataException>(() => Check([.. intact, 0]));
+
+        void Check(byte[] bytes)
+        {
+            File.WriteAllBytes(file, bytes);
+            UtlCommands.OpenVerified(file).Dispose();
+        }
+    }
+
+    [Theory]
+    [InlineData("--to-revision=3", 3 + (2 * BumpRequest.DefaultAmount))]
+    [InlineData("--to-revision=3 --bump-revision=0", 3 + BumpRequest.DefaultAmount)]
+    public async Task Snapshot_file_is_restored_above_a_later_bump_that_the_backup_knows(string flags, long revision)
+    {
+        await _backup.CheckpointAsync();
+        await _backup.UploadAsync(Puts(2, 3, 4));
+        await _backup.UploadAsync([new BumpRequest(BumpRequest.DefaultAmount), .. Puts(5)]);
+        var file = Path.Combine(_dir.Path, "state.db");
+
+        (await BackupTool.RunAsync(["restore", Url, "--snapshot-file", file, .. flags.Split(' ')])).Succeeded();
+        await Restored.RestoreAsync(MemberSettings.Alone(_dir.Path, "restored"), file, BumpRequest.DefaultAmount);
+
+        Assert.Equal((revision, (ulong)revision), (Read().Store.Revision, Read().V2.State.Index));
+    }
+
+    [Fact]
     public async Task Long_log_takes_the_space_of_its_live_data()
     {
         const int Count = 72;
@@ -331,6 +372,7 @@ public sealed class BackupRestoreSpec : IDisposable
 
         var store = Read().Store;
         Assert.Equal((9 + bump, bump > 0), (store.Revision, store.CompactRevision == store.Revision));
+        Assert.Equal(bump > 0, Read().V2.State.Index >= 9 + (ulong)bump);
     }
 
     [Theory]
