@@ -52,10 +52,18 @@ internal sealed partial class SimOverload
         Afflict(SimStageName.Data, SimAilment.Full, Group);
         Wait(SecondsUpTo(10));
 
-        // A member that the quorum has left behind cannot take the delete, and needs a larger disk.
+        // A member that the quorum has left behind, with the entries in its WAL or without them, cannot apply the
+        // delete, and needs a larger disk. Admission must keep that from happening to a quorum.
         long committed = world.Invariants.CommitMax;
         Wait(SimMember.Heartbeat);
-        SimMember[] current = [.. Group.Where(member => member.Raft!.Log.LastIndex >= committed)];
+        SimMember[] current =
+            [.. Group.Where(member => member.Raft!.Log.LastIndex >= committed && !member.Raft.Flow.IsFarBehind)];
+        if (current.Length <= Group.Length / 2)
+        {
+            Expect(false, "admission: a quorum lags by more than its windows");
+            return;
+        }
+
         SimMember asked = current[world.Random.Next(current.Length)];
         var delete = new DeleteRangeRequest(Bytes.FromUtf8(SimWriters.Prefix), Bytes.FromUtf8($"{SimWriters.Prefix}~"));
         Achieve(asked, "a delete on full disks", node => node.DeleteRangeAsync(delete, SimUsers.Root));
