@@ -1,10 +1,13 @@
 using ActorEtcd.Log;
+using ActorEtcd.Messages;
+using ActorEtcd.Wire;
+using Akka.Event;
 
 namespace ActorEtcd.Apply;
 
 /// <content>
-/// What is applied stays in memory until a checkpoint. Raft's window bounds that for new entries, but not for those of
-/// a replay, nor for a short entry that writes many records. So applying also waits for a checkpoint that is behind.
+/// What is applied stays in memory until a checkpoint. So applying waits for a checkpoint that is behind, and the
+/// entries wait in the WAL.
 /// </content>
 internal sealed partial class ApplyActor
 {
@@ -30,12 +33,40 @@ internal sealed partial class ApplyActor
 
     private bool IsCheckpointDueForWindow => HeldBytes >= _settings.WindowBytes / Window.CheckpointDivisor;
 
-    /// <summary>After a failed checkpoint, the entries that follow may be the ones that free the disk.</summary>
-    private bool MustAwaitCheckpoint =>
-        HeldBytes >= _settings.WindowBytes && (_checkpointInProgress || !_hasCheckpointFailed);
+    /// <summary>The records without the tombstones, which the index bounds.</summary>
+    private long ValueBytes => _applier.Store.PutBytes - _durableMark.PutBytes + NewlyRewrittenBytes;
 
     private bool IsDownToReserve =>
         new Window(_settings.WindowBytes, _settings.WindowBytes - HeldBytes, CommitIndex: 0).IsDownToReserve;
+
+    // After a failed checkpoint, the entries that follow may be the ones that free the disk.
+    private bool MustAwaitCheckpoint(LogEntry entry) => HeldBytes >= _settings.WindowBytes
+        && (_checkpointInProgress || !_hasCheckpointFailed || (ValueBytes >= _settings.WindowBytes && MayPut(entry)));
+
+    private static bool MayPut(LogEntry entry)
+    {
+        try
+        {
+            return entry.Kind == EntryKind.Command && CommandCodec.Decode(entry.Data).Command switch
+            {
+                RequestOp request => AlarmGuard.TakesSpace(request),
+                var other => other is StandbyRequest.Append or StandbyRequest.Stage,
+            };
+        }
+        catch (MalformedMessageException)
+        {
+            return false;
+        }
+    }
+
+    // What the entry has written counts until a checkpoint deletes it, so one is due. That may fit on the disk, and the
+    // pause keeps the entry from failing again at once.
+    private void AwaitSpace()
+    {
+        _log.Warning("applying entry {0} is paused until the data volume has space for its values", _index + 1);
+        _awaitsCheckpoint = true;
+        _nextCheckpointAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
+    }
 
     // A spill makes every request wait for the disk. An entry may exceed the window by its own size without one.
     private void SpillOnlyBeyondWindow(LogEntry entry)
@@ -49,6 +80,7 @@ internal sealed partial class ApplyActor
 
     private void ResumeAfterCheckpoint()
     {
+        _settings.Progress.HasFailed = _hasCheckpointFailed;
         PublishBacklog();
         if (IsCheckpointDueForWindow)
         {

@@ -50,6 +50,7 @@ internal sealed partial class ApplyActor
         {
             ReclaimedBytes = _applier.Store.ReclaimedBytes,
             AppendedBytes = _applier.Store.AppendedBytes,
+            PutBytes = _applier.Store.PutBytes,
             Purged = _applier.Store.Purged,
             CompactedTo = _applier.Store.IsCompacting ? 0 : manifest.CompactRevision,
         };
@@ -81,6 +82,8 @@ internal sealed partial class ApplyActor
         public long ReclaimedBytes { get; init; }
 
         public long AppendedBytes { get; init; }
+
+        public long PutBytes { get; init; }
 
         public long Purged { get; init; }
 

@@ -262,7 +262,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
                 continue;
             }
 
-            _awaitsCheckpoint = MustAwaitCheckpoint;
+            _awaitsCheckpoint = MustAwaitCheckpoint(entry);
             if (_awaitsCheckpoint)
             {
                 break;
@@ -287,6 +287,11 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             catch (SegmentCorruptedException corruption)
             {
                 return corruption;
+            }
+            catch (NoRoomForCopiesException)
+            {
+                AwaitSpace();
+                break;
             }
 
             // After each entry, so that no change is hidden by a later one of the batch.
@@ -516,7 +521,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _checkpointInProgress = false;
         _nextCheckpointAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
         _settings.Space.IsCheckpointOverdue = IsBehindCheckpointBy(ApplySettings.CheckpointsMissedMax)
-            || BacklogBytes >= _settings.WindowBytes / 2;
+            || Math.Max(BacklogBytes, ValueBytes) >= _settings.WindowBytes / 2;
         _hasCheckpointFailed = true;
         EndDefragment();
         ResumeAfterCheckpoint();

@@ -9,6 +9,7 @@ internal sealed class CheckpointProgress
     private long _heldBytes;
     private long _begunAt = None;
     private long _took;
+    private bool _hasFailed;
 
     /// <summary>What the entries that are applied, and in no checkpoint yet, take of the window.</summary>
     public long BacklogBytes
@@ -22,6 +23,13 @@ internal sealed class CheckpointProgress
     {
         get => Volatile.Read(ref _heldBytes);
         set => Volatile.Write(ref _heldBytes, value);
+    }
+
+    /// <summary>Whether the last attempt has failed, as it does on a full disk.</summary>
+    public bool HasFailed
+    {
+        get => Volatile.Read(ref _hasFailed);
+        set => Volatile.Write(ref _hasFailed, value);
     }
 
     /// <summary>The duration of the last checkpoint, including its failed attempts.</summary>

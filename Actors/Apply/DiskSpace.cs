@@ -9,6 +9,10 @@ namespace ActorEtcd.Apply;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DiskSpace
 {
+    /// <summary>Two files of the WAL, which it can allocate between two looks at the volume.</summary>
+    private const long LogSlackBytes = 128 << 20;
+
+    private long _logAvailableBytes = long.MaxValue;
     private volatile bool _isLogFull;
     private volatile bool _isCheckpointOverdue;
     private volatile bool _isLogShort;
@@ -34,6 +38,13 @@ public sealed class DiskSpace
 
     /// <summary>Null where there is no real disk. Set before the node starts.</summary>
     internal IDiskReserve? Reserve { get; set; }
+
+    /// <summary>What was free for the WAL before it allocated its newest file.</summary>
+    internal long LogAvailableBytes
+    {
+        get => Volatile.Read(ref _logAvailableBytes);
+        set => Volatile.Write(ref _logAvailableBytes, value);
+    }
 
     /// <summary>The WAL cannot preallocate its next file: an early checkpoint lets it delete old ones.</summary>
     internal bool IsLogShort
@@ -62,4 +73,8 @@ public sealed class DiskSpace
         get => _isQuorumFull;
         set => _isQuorumFull = value;
     }
+
+    /// <summary>Only a checkpoint shortens the WAL, so a queue there must leave the space for two.</summary>
+    internal bool HasRoomForQueue(long windowBytes) =>
+        !IsFull && !IsLogShort && LogAvailableBytes >= (2 * windowBytes) + LogSlackBytes;
 }

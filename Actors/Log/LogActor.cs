@@ -118,6 +118,10 @@ internal sealed class LogActor : UntypedPersistentActor
             case ReadLog:
                 Read(Sender);
                 break;
+            case ReadPiece m when m.After?.Index < _state.BaseIndex:
+                // A checkpoint has overtaken the request.
+                Sender.Tell(new LogRead(null) { IsPiece = true });
+                break;
             case ReadPiece m:
                 Read(m.After, _state.PieceAfter(m.After, m.BytesMax), Sender, name: null);
                 break;
@@ -201,7 +205,7 @@ internal sealed class LogActor : UntypedPersistentActor
             return;
         }
 
-        // Only a log that an earlier launch has left, and that no checkpoint could shorten, is longer.
+        // Only the log of a member that lags, or whose checkpoints fail, is longer.
         var piece = _state.PieceAfter(_state.Manifest, 2 * _windowBytes);
         if (piece.LastIndex < _state.LastIndex)
         {
@@ -220,7 +224,7 @@ internal sealed class LogActor : UntypedPersistentActor
             Checkpoint = _state.Manifest,
         };
         var (before, last) = (piece.Start.SequenceNr, piece.LastSequenceNr);
-        var reader = Context.ActorOf(LogReaderActor.Props(piece, facts, requester), name);
+        var reader = Context.ActorOf(LogReaderActor.Props(piece, facts, requester, isPiece: name is null), name);
         Journal.Tell(new ReplayMessages(before + 1, last, last - before, PersistenceId, reader));
     }
 

@@ -87,13 +87,20 @@ internal sealed record ReadLog : INodeMessage
 internal sealed record LongLogRecovered(CheckpointManifest? Manifest, long CommitIndex) : INodeMessage;
 
 /// <summary>
-/// To the log actor, before Raft writes: read about so many bytes of the entries that follow the checkpoint or its
+/// To the log actor: read about so many bytes of the entries that follow the checkpoint or its
 /// stand-in. The response is <see cref="LogRead"/>.
 /// </summary>
 internal sealed record ReadPiece(CheckpointManifest? After, long BytesMax) : INodeMessage;
 
 /// <summary>The response to <see cref="ReadLog"/>, with null if the WAL could not be read.</summary>
-internal sealed record LogRead(LogRecovered? Log) : INodeMessage;
+internal sealed record LogRead(LogRecovered? Log) : INodeMessage
+{
+    /// <summary>It responds to <see cref="ReadPiece"/> instead.</summary>
+    public bool IsPiece { get; init; }
+
+    /// <summary>Another attempt would fail too.</summary>
+    public bool IsCorrupt { get; init; }
+}
 
 /// <summary>Log actor to root: the log cannot be read, or a write failed. The node must stop.</summary>
 /// <param name="IsCorruption">Whether stored data is corrupt, so that recovery from peers may help.</param>

@@ -13,7 +13,8 @@ namespace ActorEtcd.Log;
 /// ReplayMessagesFailure   responds without them; a newer checkpoint may have deleted them meanwhile
 /// </code>
 /// </summary>
-internal sealed class LogReaderActor(LogPiece piece, LogRecovered facts, IActorRef requester) : UntypedActor
+internal sealed class LogReaderActor(LogPiece piece, LogRecovered facts, IActorRef requester, bool isPiece)
+    : UntypedActor
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly LogState _state = piece.Start;
@@ -21,8 +22,9 @@ internal sealed class LogReaderActor(LogPiece piece, LogRecovered facts, IActorR
     /// <param name="piece">What to read.</param>
     /// <param name="facts">The response, apart from its entries.</param>
     /// <param name="requester">Gets the response.</param>
-    public static Props Props(LogPiece piece, LogRecovered facts, IActorRef requester) =>
-        Akka.Actor.Props.Create(() => new LogReaderActor(piece, facts, requester));
+    /// <param name="isPiece">See <see cref="LogRead.IsPiece"/>.</param>
+    public static Props Props(LogPiece piece, LogRecovered facts, IActorRef requester, bool isPiece = false) =>
+        Akka.Actor.Props.Create(() => new LogReaderActor(piece, facts, requester, isPiece));
 
     protected override void OnReceive(object message)
     {
@@ -64,7 +66,8 @@ internal sealed class LogReaderActor(LogPiece piece, LogRecovered facts, IActorR
 
     private void Fail(Exception cause)
     {
-        if (cause.GetBaseException() is CorruptedDataException { IsDeletion: false })
+        var isCorrupt = cause.GetBaseException() is CorruptedDataException { IsDeletion: false };
+        if (isCorrupt)
         {
             _log.Error("the WAL is corrupt, so this member may not restart from it; replace its disk once the others have caught up: {0}", cause.Message);
         }
@@ -73,12 +76,12 @@ internal sealed class LogReaderActor(LogPiece piece, LogRecovered facts, IActorR
             _log.Info("could not read log entries back from the WAL: {0}", cause.Message);
         }
 
-        Respond(null);
+        Respond(null, isCorrupt);
     }
 
-    private void Respond(LogRecovered? log)
+    private void Respond(LogRecovered? log, bool isCorrupt = false)
     {
-        requester.Tell(new LogRead(log));
+        requester.Tell(new LogRead(log) { IsPiece = isPiece, IsCorrupt = isCorrupt });
         Context.Stop(Self);
     }
 }

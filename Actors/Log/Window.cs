@@ -19,6 +19,9 @@ internal readonly record struct Window(long Bytes, long FreeBytes, long CommitIn
     private const int OrdinaryShareDivisor = 1024;
     private const int ReservedShareDivisor = 16;
 
+    /// <summary>The part of the free bytes that only the sender's WAL has room for; 0 before release 0.9.0.</summary>
+    public long QueueBytes { get; init; }
+
     /// <summary>The last part of the window, which only small entries may take.</summary>
     public long ReserveBytes => Bytes / ReserveDivisor;
 

@@ -61,17 +61,22 @@ internal static class Committing
     /// <summary>Hands committed entries to the apply actor in bounded batches, bounded in flight.</summary>
     public static void ApplyReady(RaftState s, List<RaftEffect> fx)
     {
-        while (s.Log.ApplyingIndex < s.Log.CommitIndex
-            && s.ApplyingBytes < s.Settings.ApplyBytesMax
-            && s.Install is not { IsInstalling: true })
+        while (s.Log.ApplyingIndex < s.Log.CommitIndex && s.Log.ApplyingIndex >= s.Log.DroppedIndex && MayApply(s))
         {
-            var batch = s.Log.Slice(s.Log.ApplyingIndex + 1, s.Log.CommitIndex, s.Settings.ApplyBatchBytesMax);
-            var bytes = batch.Sum(static entry => entry.SizeBytes);
-            s.Log.ApplyingTo(batch[^1].Index);
-            s.Applying.Enqueue((batch[^1].Index, bytes));
-            s.ApplyingBytes += bytes;
-            fx.Add(new RaftEffect.Apply(batch, s.Log.CommitIndex));
+            Apply(s, s.Log.Slice(s.Log.ApplyingIndex + 1, s.Log.CommitIndex, s.Settings.ApplyBatchBytesMax), fx);
         }
+    }
+
+    public static bool MayApply(RaftState s) =>
+        s.ApplyingBytes < s.Settings.ApplyBytesMax && s.Install is not { IsInstalling: true };
+
+    public static void Apply(RaftState s, ImmutableArray<LogEntry> batch, List<RaftEffect> fx)
+    {
+        var bytes = batch.Sum(static entry => entry.SizeBytes);
+        s.Log.ApplyingTo(batch[^1].Index);
+        s.Applying.Enqueue((batch[^1].Index, bytes));
+        s.ApplyingBytes += bytes;
+        fx.Add(new RaftEffect.Apply(batch, s.Log.CommitIndex));
     }
 
     public static void Applied(RaftState s, long index, List<RaftEffect> fx)

@@ -18,6 +18,7 @@ internal static class Elections
         var mayBeOutrun = !s.Settings.PreVote && s.Vote.IsNone && s.Leader.IsNone;
         var awaitsOutcome = s.Leader.IsNone && s.Role != RaftRole.PreCandidate && !mayBeOutrun;
         var timeout = awaitsOutcome ? s.Backoff.Factor * s.RandomizedTimeout : s.RandomizedTimeout;
+        timeout += s.Flow.IsFarBehind ? s.Settings.ElectionTimeout : TimeSpan.Zero;
         var deadline = s.Now + (Failover.Wait(s) ?? timeout);
         var wouldPostpone = s.Now < s.ElectionDeadline && s.ElectionDeadline < deadline;
         s.ElectionDeadline = mayBeOutrun && wouldPostpone ? s.ElectionDeadline : deadline;

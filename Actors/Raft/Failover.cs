@@ -87,7 +87,8 @@ internal static class Failover
 
     private static FailoverWindow NewWindow(RaftState s) => new(
         s.Now + s.Settings.ElectionTimeout,
-        Rank: s.Configuration.Voters.Count(id => id != s.Leader && id.CompareTo(s.Id) < 0),
+        Rank: s.Configuration.Voters.Count(id => id != s.Leader && id.CompareTo(s.Id) < 0)
+            + (s.Flow.IsFarBehind ? s.Configuration.Voters.Length : 0),
         s.Term);
 
     private static FailoverWindow? Active(RaftState s) => s.Leader.IsNone && s.Now < s.Failover?.Until ? s.Failover : null;

@@ -299,6 +299,13 @@ internal static class RaftCore
         Finish(s, fx);
     }
 
+    /// <summary>After <see cref="RaftEffect.ReadEntries"/>.</summary>
+    public static void PieceRead(RaftState s, LogRead read, List<RaftEffect> fx)
+    {
+        s.Queue.OnRead(read, fx);
+        Finish(s, fx);
+    }
+
     public static void CheckpointFetched(RaftState s, CheckpointManifest manifest, List<RaftEffect> fx)
     {
         Checkpointing.Fetched(s, manifest, fx);
@@ -400,6 +407,7 @@ internal static class RaftCore
         Invariant.Check(
             s.Role == RaftRole.Leader == s.Leading is not null, $"role {s.Role} does not fit the leader's state");
         Invariant.Check(s.Log.LastTerm <= s.Term, $"the log ends in term {s.Log.LastTerm}, beyond {s.Term}");
+        s.Queue.Check(fx);
         Checkpointing.EndFetchIfReached(s, fx);
         LogRecovery.CompleteIfCaughtUp(s, fx);
         UnlistedPeers.Track(s);

@@ -57,6 +57,12 @@ internal abstract record RaftEffect
         public static readonly ReadLog Instance = new();
     }
 
+    /// <summary>Read about so many bytes after this entry, then call <see cref="RaftCore.PieceRead"/>.</summary>
+    public sealed record ReadEntries(long After, long AfterTerm, long BytesMax) : RaftEffect;
+
+    /// <summary>Stop the node, because entries that it has yet to apply are corrupt in the WAL.</summary>
+    public sealed record StopForUnreadableLog(long After) : RaftEffect;
+
     /// <summary>The WAL is unreadable, so a follower needs a checkpoint at this applied index or later.</summary>
     public sealed record TakeCheckpoint(long Index) : RaftEffect;
 

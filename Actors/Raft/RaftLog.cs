@@ -7,6 +7,7 @@ namespace ActorEtcd.Raft;
 /// <summary>
 /// The entries that Raft holds in memory and how far each of its stages has come.
 /// Invariant: base &lt;= applied &lt;= applying &lt;= commit &lt;= last, and commit never goes back.
+/// Also base &lt;= dropped &lt;= commit.
 /// Single owner: the Raft state of one member.
 /// </summary>
 internal sealed class RaftLog
@@ -19,6 +20,10 @@ internal sealed class RaftLog
     /// <summary>For each entry, its <see cref="OffsetAt"/>.</summary>
     private long[] _offsets = new long[64];
     private long _baseOffset;
+    private long _droppedIndex;
+
+    /// <summary>Stands in for every dropped entry of the newest such term.</summary>
+    private LogEntry _outline = new(0, 0, EntryKind.Command, default);
     private int _head;
     private int _count;
     private ImmutableArray<LogEntry> _shared = [];
@@ -35,6 +40,12 @@ internal sealed class RaftLog
     public long BaseIndex { get; private set; }
 
     public long BaseTerm { get; private set; }
+
+    /// <summary>
+    /// Of the entries up to here, only the terms, the sizes and the configuration changes are held; see
+    /// <see cref="Flow.WalQueue"/>.
+    /// </summary>
+    public long DroppedIndex => Math.Max(_droppedIndex, BaseIndex);
 
     public long FirstIndex => BaseIndex + 1;
 
@@ -65,6 +76,7 @@ internal sealed class RaftLog
     /// <summary>The bytes of entries beyond the commit index.</summary>
     public long UncommittedBytes { get; private set; }
 
+    /// <summary>The entry, or its outline up to <see cref="DroppedIndex"/>.</summary>
     public LogEntry this[long index]
     {
         get
@@ -167,6 +179,7 @@ internal sealed class RaftLog
             return [];
         }
 
+        Invariant.Check(from > DroppedIndex, $"entry {from} is not in memory, which begins after {DroppedIndex}");
         var bytes = 0L;
         var count = 0;
         for (var index = from; index <= to; index++)
@@ -224,6 +237,26 @@ internal sealed class RaftLog
         DurableIndex = Math.Max(DurableIndex, index);
     }
 
+    /// <summary>Keeps only the outlines of the entries up to the index.</summary>
+    public void DropThrough(long index)
+    {
+        Invariant.Check(
+            index <= CommitIndex && index <= DurableIndex,
+            $"entry {index} cannot be dropped with commit {CommitIndex} and durable {DurableIndex}");
+        for (_droppedIndex = DroppedIndex; _droppedIndex < index; _droppedIndex++)
+        {
+            ref var entry = ref _entries[_head + (int)(_droppedIndex - BaseIndex)];
+            if (entry.Kind != EntryKind.ConfigurationChange)
+            {
+                SizeBytes -= entry.Data.Length;
+                entry = _outline = _outline.Term == entry.Term ? _outline : _outline with { Term = entry.Term };
+            }
+        }
+    }
+
+    public bool IsOutlineOf(LogEntry entry) => Matches(entry.Index, entry.Term)
+        && OffsetAt(entry.Index) - OffsetAt(entry.Index - 1) == Window.CostOf(entry.Data);
+
     /// <summary>The base index that keeps the newest entries up to a checkpoint, which slow followers are likely to need.</summary>
     public long BaseToKeep(long checkpointIndex, long keepEntries, long keepBytes)
     {
@@ -277,11 +310,17 @@ internal sealed class RaftLog
         }
 
         var restored = stored.Entries[..(int)missing];
+        var dropped = DroppedIndex > BaseIndex ? DroppedIndex : 0;
         _entries = [.. restored, .. _entries.AsSpan(_head, _count)];
         var offset = _baseOffset -= restored.Sum(static entry => Window.CostOf(entry.Data));
-        _offsets = Array.ConvertAll(_entries, entry => offset += Window.CostOf(entry.Data));
+        var offsets = restored.Select(entry => offset += Window.CostOf(entry.Data));
+        _offsets = [.. offsets, .. _offsets.AsSpan(_head, _count)];
         (_head, _count, BaseIndex, BaseTerm) = (0, _entries.Length, stored.BaseIndex, stored.BaseTerm);
         SizeBytes += restored.Sum(static entry => entry.SizeBytes);
+
+        // The dropped entries must stay the oldest.
+        _droppedIndex = 0;
+        DropThrough(dropped);
         return true;
     }
 

@@ -73,6 +73,12 @@ public sealed record RaftSettings
     /// <summary>The size of the <see cref="Window"/>.</summary>
     internal long WindowBytes { get; init; } = 768 * 1024 * 1024;
 
+    /// <summary>How much more than the window a follower's WAL may hold after its checkpoint.</summary>
+    internal long QueueBytes { get; init; } = 2L << 30;
+
+    /// <summary>Replaces the window as the size beyond which entries are left to the WAL, for the simulator.</summary>
+    internal long? DropsAboveBytes { get; init; }
+
     /// <summary>Reads are refused while more than this wait for a confirmation of leadership.</summary>
     public int PendingReadsMax { get; init; } = 10_000;
 

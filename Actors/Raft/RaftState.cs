@@ -19,6 +19,7 @@ internal sealed class RaftState
         Settings = settings;
         Health = new HealthState(settings, Persist);
         Flow = new FlowState(this);
+        Queue = new WalQueue(this);
         Backoff = new ElectionBackoff(settings);
         Configuration = recovered.Manifest?.Configuration ?? settings.InitialConfiguration;
         Checkpoint = recovered.Checkpoint;
@@ -81,6 +82,8 @@ internal sealed class RaftState
     public HealthState Health { get; }
 
     public FlowState Flow { get; }
+
+    public WalQueue Queue { get; }
 
     /// <summary>Monotonic time. The shell sets it before each call.</summary>
     public TimeSpan Now { get; set; }

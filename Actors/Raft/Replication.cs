@@ -29,7 +29,7 @@ internal static class Replication
             return;
         }
 
-        while (MaySend(s, progress))
+        while (MaySend(s, progress) && !AwaitsDropped(s, progress))
         {
             if (progress.Next <= s.Log.BaseIndex)
             {
@@ -39,7 +39,9 @@ internal static class Replication
 
             if (progress.State == ProgressState.Probe)
             {
-                var first = s.Log.Slice(progress.Next, s.Log.LastIndex, Math.Min(s.Settings.AppendBytesMax, ProbeBytesMax));
+                var bytesMax = Math.Min(s.Settings.AppendBytesMax, ProbeBytesMax);
+                var isDropped = progress.Next <= s.Log.DroppedIndex;
+                var first = isDropped ? [] : s.Log.Slice(progress.Next, s.Log.LastIndex, bytesMax);
                 SendEntries(s, progress, SizeOf(first) > ProbeBytesMax ? [] : first, fx);
                 progress.ProbeSent = true;
                 return;
@@ -48,6 +50,11 @@ internal static class Replication
             SendEntries(s, progress, s.Log.Slice(progress.Next, s.Log.LastIndex, s.Settings.AppendBytesMax), fx);
         }
     }
+
+    /// <summary>Whether the follower could take its next entry, if that were read from the WAL.</summary>
+    public static bool AwaitsDropped(RaftState s, Progress progress) =>
+        progress.Next <= s.Log.DroppedIndex && progress.Next > s.Log.BaseIndex
+        && progress.State == ProgressState.Replicate && progress.Id != s.Id && MaySend(s, progress);
 
     public static void OnReply(
         RaftState s, Leadership leading, Progress progress, PeerMessage.AppendReply m, List<RaftEffect> fx)
@@ -173,7 +180,7 @@ internal static class Replication
         _ => false,
     };
 
-    private static void SendEntries(
+    public static void SendEntries(
         RaftState s, Progress progress, ImmutableArray<LogEntry> entries, List<RaftEffect> fx)
     {
         fx.Add(new RaftEffect.Send(AppendAfter(s, progress, entries)));

@@ -65,10 +65,9 @@ public interface ISegmentStorage
     /// Frees the memory of sealed segments by writing them before their checkpoint, if the disk has space. The apply
     /// actor waits for it within a large delete, which could otherwise exhaust the memory.
     /// </summary>
+    /// <returns>False if the disk is full.</returns>
     /// <exception cref="SegmentWriteException">The disk has failed.</exception>
-    internal void Spill(IEnumerable<Segment> segments)
-    {
-    }
+    internal bool TrySpill(IEnumerable<Segment> segments) => true;
 
     /// <summary>Marks a segment as unused by the store. A durable manifest may still refer to it.</summary>
     void Drop(Segment segment);

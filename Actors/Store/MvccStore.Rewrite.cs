@@ -31,6 +31,9 @@ internal sealed partial class MvccStore
     /// <summary>The bytes of records that commands have written since the store was opened.</summary>
     public long AppendedBytes { get; private set; }
 
+    /// <summary>The same without tombstones.</summary>
+    public long PutBytes { get; private set; }
+
     /// <summary>Bytes that they have removed from the store. The next checkpoint frees them.</summary>
     public long ReclaimedBytes { get; private set; }
 

@@ -12,8 +12,11 @@ internal sealed partial class MvccStore
     /// <summary>Beyond this many changes, a request reports deletes as <see cref="StoreChange.Deleted"/>.</summary>
     private const int SingleChangesMax = 1024;
 
-    /// <summary>Until <see cref="AppendedBytes"/> pass this, the caller has room for the records in memory.</summary>
-    internal long SpillsAbove { get; set; }
+    /// <summary>
+    /// Until <see cref="AppendedBytes"/> pass this, the caller has room for the records in memory. A caller that sets
+    /// it must expect <see cref="NoRoomForCopiesException"/>.
+    /// </summary>
+    internal long? SpillsAbove { get; set; }
 
     private PutResult ApplyPut(PutRequest request, bool isWholeRequest)
     {
@@ -41,7 +44,7 @@ internal sealed partial class MvccStore
         var generation = before.Next(main, hasLease: !lease.IsNone);
         var (create, version, _) = generation;
         var size = KeyValueEncoding.Size(request.Key.Length, create, main, version, value.Length, lease);
-        var segment = SegmentFor(RecordFrame.HeaderSize + size);
+        var segment = SegmentFor(RecordFrame.HeaderSize + size, isCopy: request.IgnoreValue);
         var frame = segment.Reserve(RecordFrame.HeaderSize + size);
         KeyValueEncoding.Write(
             frame[RecordFrame.HeaderSize..], request.Key.Span, create, main, version, value, lease);
@@ -131,6 +134,7 @@ internal sealed partial class MvccStore
         var crc = RecordFrame.Complete(frame, main, _sub, tombstone);
         _historyHash = NextHistoryHash(_historyHash, crc);
         WrittenSum += NextHistoryHash((ulong)main, crc);
+        PutBytes += tombstone ? 0 : frame.Length;
         var offset = segment.Commit(frame.Length, main);
         segment.CountLive(frame.Length);
         var revision = new Revision(main, _sub++);
@@ -210,7 +214,7 @@ internal sealed partial class MvccStore
         return mixed ^ (mixed >> 29);
     }
 
-    private Segment SegmentFor(int frameLength)
+    private Segment SegmentFor(int frameLength, bool isCopy = false)
     {
         AppendedBytes += frameLength;
         if (!_segments.IsEmpty && !_segments[^1].IsSealed)
@@ -224,7 +228,11 @@ internal sealed partial class MvccStore
             active.Seal();
         }
 
-        SpillIfOutOfRoom();
+        if (!TryMakeRoom() && isCopy && SpillsAbove is not null)
+        {
+            throw new NoRoomForCopiesException();
+        }
+
         var next = _storage.Create(Math.Max(_settings.SegmentCapacity, Segment.HeaderSize + frameLength));
         TakeSegments(_segments.Add(next));
         return next;
@@ -232,14 +240,12 @@ internal sealed partial class MvccStore
 
     // A segment stays in memory until a checkpoint, which the log's growth triggers. But a short entry can delete
     // every key, and its tombstones would then be a second copy of them all. It can also write many values again.
-    private void SpillIfOutOfRoom()
+    private bool TryMakeRoom()
     {
-        if (AppendedBytes > SpillsAbove)
-        {
-            // TakeBack may yet shorten the segment in which the request began.
-            var begun = _sub > 0 ? _segments[_before.Segments - 1] : null;
-            _storage.Spill(_segments.Where(segment => segment.IsSealed && segment != begun));
-        }
+        // TakeBack may yet shorten the segment in which the request began.
+        var begun = _sub > 0 ? _segments[_before.Segments - 1] : null;
+        return AppendedBytes <= SpillsAbove
+            || _storage.TrySpill(_segments.Where(segment => segment.IsSealed && segment != begun));
     }
 
     private void TakeSegments(ImmutableArray<Segment> segments)

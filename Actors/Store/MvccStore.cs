@@ -237,14 +237,14 @@ internal sealed partial class MvccStore
         return new StoreSize(total, live);
     }
 
-    // Runs a request atomically: its changes are undone if it hits a corrupt record.
+    // Runs a request atomically: its changes are undone if it must be applied again.
     private TResult Whole<TRequest, TResult>(TRequest request, Func<MvccStore, TRequest, TResult> apply)
     {
         try
         {
             return apply(this, request);
         }
-        catch (SegmentCorruptedException)
+        catch (Exception e) when (e is SegmentCorruptedException or NoRoomForCopiesException)
         {
             TakeBack();
             throw;

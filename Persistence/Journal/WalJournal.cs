@@ -46,8 +46,8 @@ internal sealed class WalJournal : AsyncWriteJournal
         long max,
         Action<IPersistentRepresentation> recoveryCallback)
     {
+        // The caller has limited the range to what is durable.
         var wal = Wal;
-        await wal.FlushAsync().ConfigureAwait(false);
         var deletedTo = _index.DeletedTo(persistenceId);
         if (_settings.RefuseReplayOfDeleted && fromSequenceNr <= deletedTo)
         {
@@ -102,6 +102,12 @@ internal sealed class WalJournal : AsyncWriteJournal
     /// </summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
+        if (message is ReplayMessages replay && IsDurable(replay))
+        {
+            _ = ReplayDurableAsync(replay);
+            return true;
+        }
+
         if (message is not WriteMessages request)
         {
             return base.AroundReceive(receive, message);
@@ -146,6 +152,31 @@ internal sealed class WalJournal : AsyncWriteJournal
         {
             _failure?.Throw();
             return _wal ?? throw new WalFailedException("the write-ahead log is not open", null);
+        }
+    }
+
+    private bool IsDurable(ReplayMessages replay) => replay.Max < long.MaxValue
+        && replay.FromSequenceNr <= replay.ToSequenceNr && replay.ToSequenceNr <= _index.Highest(replay.PersistenceId);
+
+    // The base class would wait for the writes in flight. On a full disk those wait in turn for a checkpoint, which
+    // needs the entries that are read here.
+    private async Task ReplayDurableAsync(ReplayMessages replay)
+    {
+        var (id, reader) = (replay.PersistenceId, replay.PersistentActor);
+        try
+        {
+            await ReplayMessagesAsync(Context, id, replay.FromSequenceNr, replay.ToSequenceNr, replay.Max, stored =>
+            {
+                foreach (var adapted in AdaptFromJournal(stored))
+                {
+                    reader.Tell(new ReplayedMessage(adapted), ActorRefs.NoSender);
+                }
+            }).ConfigureAwait(false);
+            reader.Tell(new RecoverySuccess(_index.Highest(id)), ActorRefs.NoSender);
+        }
+        catch (Exception failure)
+        {
+            reader.Tell(new ReplayMessagesFailure(failure), ActorRefs.NoSender);
         }
     }
 

@@ -152,7 +152,7 @@ internal sealed partial class WalWriter : IDisposable
         {
             if (segment.Sequence >= fromSegment && isDone?.Invoke() != true)
             {
-                ReadSegment(segment, segment == segments[^1] ? durableOffset : null, visit);
+                ReadSegment(segment, segment == segments[^1] ? durableOffset : null, visit, isDone);
             }
         }
     }
@@ -300,7 +300,7 @@ internal sealed partial class WalWriter : IDisposable
         }
     }
 
-    private void ReadSegment(WalSegment segment, long? end, WalRecordHandler visit)
+    private void ReadSegment(WalSegment segment, long? end, WalRecordHandler visit, Func<bool>? isDone)
     {
         IWalFile file;
         try
@@ -327,6 +327,11 @@ internal sealed partial class WalWriter : IDisposable
             if (record.Type != WalRecordTypes.Trim)
             {
                 visit(record);
+            }
+
+            if (isDone?.Invoke() == true)
+            {
+                return;
             }
         }
 

@@ -160,12 +160,12 @@ internal sealed partial class FileSegmentStorage : ISegmentStorage
         }
     }
 
-    public void Spill(IEnumerable<Segment> segments)
+    public bool TrySpill(IEnumerable<Segment> segments)
     {
         // The portable path maps a file only once its manifest is durable, so writing it would free nothing.
         if (Files.IsPortable || Usage().Unflushed <= UnspilledBytesMax)
         {
-            return;
+            return true;
         }
 
         try
@@ -177,10 +177,13 @@ internal sealed partial class FileSegmentStorage : ISegmentStorage
                     FlushOne(SegmentInfos.Of(segment, 0));
                 }
             }
+
+            return true;
         }
         catch (SegmentWriteException full) when (full.IsNoSpace)
         {
             // The segments stay in memory: a delete must succeed on a full disk.
+            return false;
         }
     }
 

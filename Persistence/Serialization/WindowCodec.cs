@@ -17,6 +17,7 @@ internal static class WindowCodec
             writer.Int64(1, value.Bytes);
             writer.Int64(2, value.FreeBytes);
             writer.Int64(3, value.CommitIndex);
+            writer.Int64(4, value.QueueBytes);
         }
     }
 
@@ -32,6 +33,7 @@ internal static class WindowCodec
                 case 1: window = window with { Bytes = reader.Int64() }; break;
                 case 2: window = window with { FreeBytes = reader.Int64() }; break;
                 case 3: window = window with { CommitIndex = reader.Int64() }; break;
+                case 4: window = window with { QueueBytes = reader.Int64() }; break;
                 default: reader.Skip(); break;
             }
         }
@@ -41,5 +43,6 @@ internal static class WindowCodec
 
     private static int Size(Window window) => ProtoSize.Int64(1, window.Bytes)
         + ProtoSize.Int64(2, window.FreeBytes)
-        + ProtoSize.Int64(3, window.CommitIndex);
+        + ProtoSize.Int64(3, window.CommitIndex)
+        + ProtoSize.Int64(4, window.QueueBytes);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Log;
+using ActorEtcd.Raft.Health;
 
 namespace ActorEtcd.Raft.Flow;
 
@@ -78,9 +79,19 @@ internal static class FlowControl
         var isStoring = progress is { State: ProgressState.Replicate }
             && s.Now - progress.HeardAt < s.Settings.ElectionTimeout;
         return !isStoring ? CannotStore
-            : progress!.Window is { } window ? ProposalBytesMax(s, window, isReserved, moreBytes)
+            : progress!.Window is { } window ? ProposalBytesMax(s, Usable(s, progress, window), isReserved, moreBytes)
             : long.MaxValue;
     }
+
+    /// <summary>
+    /// A member that lags by more than its window serves no reads before its next checkpoint, and no delete can free
+    /// its disk. So admission counts on a follower's queue only if that follower is much slower than this member.
+    /// What slows all members alike then leaves a quorum within its windows.
+    /// </summary>
+    private static Window Usable(RaftState s, Progress progress, Window window) =>
+        Placement.IsMuchSlower(progress.Report?.StageTime ?? default, s.Flow.StageTime, s.Settings.SlowFlush)
+            ? window
+            : window.Less(window.QueueBytes);
 
     private static long ProposalBytesMax(RaftState s, Window window, bool isReserved, long moreBytes) =>
         window.Less(BytesAfter(s, window, s.Log.LastIndex) + moreBytes).ProposalBytesMax(isReserved);

@@ -13,6 +13,7 @@ internal sealed class FlowState(RaftState s)
     private readonly LagMonitor _applying = new();
     private long _checkpointBytes;
     private long _inheritedBytes;
+    private long _queueBytes = s.Settings.QueueBytes;
     private long _reportedAtOffset;
     private bool _isDeclining;
     private (long Term, long Bytes) _leaderLimit = (-1, 0);
@@ -42,8 +43,25 @@ internal sealed class FlowState(RaftState s)
         s.Log.OffsetAt(s.Log.CommitIndex) - s.Log.OffsetAt(s.Log.AppliedIndex),
         _checkpointBytes);
 
+    /// <summary>What this member admits as the leader, whose clients wait until it has applied.</summary>
     public Window Window =>
         new(s.Settings.WindowBytes, s.Settings.WindowBytes + _inheritedBytes - Backlog.Bytes, s.Log.CommitIndex);
+
+    /// <summary>What it takes as a follower. The <see cref="WalQueue"/> absorbs the stages after the WAL.</summary>
+    public Window Offered
+    {
+        get
+        {
+            var backlog = Backlog;
+            var unabsorbed = backlog.ApplyBytes + backlog.CheckpointBytes - Math.Max(_queueBytes, _inheritedBytes);
+            var free = s.Settings.WindowBytes - Math.Max(backlog.WalBytes + s.Queue.OutlineBytes, unabsorbed);
+            var inMemory = Window;
+            return inMemory with { FreeBytes = free, QueueBytes = Math.Max(0, free - inMemory.FreeBytes) };
+        }
+    }
+
+    /// <summary>As the leader it would admit nothing, so it lets the others campaign first.</summary>
+    public bool IsFarBehind => Window.FreeBytes <= 0;
 
     /// <summary>Applying waits for a long checkpoint, so the backlogs alone would blame the wrong stage.</summary>
     public Stage SlowestStage => Backlog switch
@@ -72,12 +90,19 @@ internal sealed class FlowState(RaftState s)
     /// </summary>
     public void SetCheckpointBacklog(long bytes)
     {
-        var window = new Window(s.Settings.WindowBytes, s.Settings.WindowBytes - bytes, 0);
-        var missingReserve = Math.Max(0, window.ReserveBytes - window.FreeBytes);
+        var missingReserve = MissingReserve(bytes);
         var isReplaying = s.Log.AppliedIndex <= s.InitialLastIndex;
         _inheritedBytes = isReplaying ? missingReserve : Math.Min(_inheritedBytes, missingReserve);
         _checkpointBytes = bytes;
     }
+
+    /// <summary>
+    /// The queue does not grow on a full disk, where it would take the space of the checkpoints that end it, and put
+    /// the entries that free space out of reach. What it holds by then leaves the reserve free for those.
+    /// </summary>
+    public void SetLacksSpace(bool lacksSpace) => _queueBytes = lacksSpace
+        ? Math.Min(_queueBytes, MissingReserve(Backlog.ApplyBytes + _checkpointBytes))
+        : s.Settings.QueueBytes;
 
     /// <summary>
     /// Whether a follower leaves an append unanswered. A leader that ignores the window, as those before release 0.8.0
@@ -85,7 +110,7 @@ internal sealed class FlowState(RaftState s)
     /// </summary>
     public bool Declines()
     {
-        var window = Window;
+        var window = Offered;
         return _isDeclining = window.FreeBytes <= (_isDeclining ? window.ReserveBytes / 2 : 0);
     }
 
@@ -99,7 +124,13 @@ internal sealed class FlowState(RaftState s)
         }
 
         _reportedAtOffset = offset;
-        return Window;
+        return Offered;
+    }
+
+    private long MissingReserve(long backlogBytes)
+    {
+        var window = new Window(s.Settings.WindowBytes, s.Settings.WindowBytes - backlogBytes, 0);
+        return Math.Max(0, window.ReserveBytes - window.FreeBytes);
     }
 
     private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;

@@ -42,8 +42,7 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
         _nextReportAt = s.Now + (settings.HeartbeatInterval / 2);
         var hasWholeLog = s.Recovery is null && s.Install is null;
         var keepsUpWithApply = s.Log.CommitIndex - s.Log.AppliedIndex <= settings.UnappliedEntriesMax;
-        var window = s.Flow.Window;
-        var keepsUp = !Disk.IsStalled(s.Now) && keepsUpWithApply && !window.IsDownToReserve;
+        var keepsUp = !Disk.IsStalled(s.Now) && keepsUpWithApply && !s.Flow.Window.IsDownToReserve;
         var canLead = !IsStopping && hasWholeLog && keepsUp;
 
         // Probes to the leader can wait behind entries, so under load that link would look broken, and this member
@@ -56,7 +55,7 @@ internal sealed class HealthState(RaftSettings settings, PersistPipeline writes)
             UnreachedSet = unreached.Sum(id => FollowerReport.BitOf(s.Configuration, id)),
             ReachesLeaderless = Detour.ReachesLeaderless(s),
             Arbiter = s.Pair.Report,
-            Window = window,
+            Window = s.Flow.Offered,
             StageTime = s.Flow.StageTime,
         };
     }

@@ -41,6 +41,10 @@ internal sealed class Placement
             : follower.FlushTime < slowFlush && follower.Priority > leader.Priority ? MoveReason.Priority
             : null;
 
+    /// <summary>Compares two values of <see cref="FollowerReport.StageTime"/>.</summary>
+    public static bool IsMuchSlower(TimeSpan stageTime, TimeSpan elsewhere, TimeSpan slowFlush)
+        => stageTime >= SlowCheckpointFlushes * slowFlush && stageTime >= DiskFactor * elsewhere;
+
     /// <summary>Called at each heartbeat.</summary>
     public void Check(RaftState s, Leadership leading, List<RaftEffect> fx)
     {
@@ -98,7 +102,7 @@ internal sealed class Placement
     private static bool IsHeldUpByStage(FollowerReport leader, FollowerReport follower, TimeSpan slowFlush)
     {
         var elsewhere = follower.Window is null ? UnknownStageFlushes * slowFlush : follower.StageTime;
-        return leader.StageTime >= SlowCheckpointFlushes * slowFlush && leader.StageTime >= DiskFactor * elsewhere;
+        return IsMuchSlower(leader.StageTime, elsewhere, slowFlush);
     }
 
     // At the start of its recovery, a peer responds only to probes. The followers then reach it, so if the leader went

@@ -3,6 +3,7 @@ using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Raft.Recovery;
+using ActorEtcd.Store;
 using Akka.Actor;
 using Akka.Event;
 
@@ -102,6 +103,14 @@ internal sealed partial class RaftActor
                 break;
             case RaftEffect.ReadLog:
                 _logActor.Tell(ReadLog.Instance);
+                break;
+            case RaftEffect.ReadEntries e:
+                var after = new CheckpointManifest(
+                    e.After, e.AfterTerm, RaftConfiguration.Empty, StoreManifest.Empty, Bytes.Empty);
+                _logActor.Tell(new ReadPiece(after, e.BytesMax));
+                break;
+            case RaftEffect.StopForUnreadableLog e:
+                Context.Parent.Tell(new LogUnusable($"the WAL is corrupt after entry {e.After}", IsCorruption: true));
                 break;
             case RaftEffect.TakeCheckpoint e:
                 _apply.Tell(new CheckpointNeeded(e.Index));

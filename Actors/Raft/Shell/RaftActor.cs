@@ -22,7 +22,7 @@ namespace ActorEtcd.Raft.Shell;
 /// RoundTick                                      sends an overdue read round to the remaining voters
 /// ProbeTick                                      probes peers that have not confirmed this incarnation
 /// IncarnationTableSaved                          continues a log recovery
-/// LogRead                                        takes back dropped entries that a follower needs
+/// LogRead                                        applies or sends entries that were dropped from memory
 /// CheckpointSaved                                drops the entries that it covers
 /// CheckpointFetched, CheckpointFetchFailed, CheckpointInstalled   advances a checkpoint install
 /// ConfigurationApplied                           adopts the configuration
@@ -167,6 +167,9 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
             case IncarnationTableSaved m:
                 RaftCore.IncarnationsSaved(StateAtNow(), m.Table, _effects);
                 return ExecuteEffects();
+            case LogRead { IsPiece: true } m:
+                RaftCore.PieceRead(StateAtNow(), m, _effects);
+                return ExecuteEffects();
             case LogRead m:
                 RaftCore.LogRead(StateAtNow(), m.Log, _effects);
                 return ExecuteEffects();
@@ -303,6 +306,8 @@ internal sealed partial class RaftActor : FSM<RaftRole, RaftState>, IWithTimers
         }
 
         StateData.Flow.SetCheckpointBacklog(_status.Checkpoints.BacklogBytes);
+        StateData.Flow.SetLacksSpace(
+            _status.Checkpoints.HasFailed || !_status.Serving.Space.HasRoomForQueue(_settings.WindowBytes));
         return StateData;
     }
 

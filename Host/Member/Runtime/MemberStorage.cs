@@ -54,7 +54,7 @@ internal sealed class MemberStorage : IDisposable
         wal.SnapshotFiles = surface?.SnapshotFileObserver;
         wal.RecoveryBytesMax = settings.Raft.WindowBytes;
         wal.FileSystem = _directory.Files;
-        wal.AvailableBytes = () => reserve.AvailableTo(_directory.WalPath);
+        wal.AvailableBytes = () => space.LogAvailableBytes = reserve.AvailableTo(_directory.WalPath);
     }
 
     public void Dispose()

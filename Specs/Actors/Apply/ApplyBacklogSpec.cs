@@ -62,7 +62,7 @@ public sealed class ApplyBacklogSpec : LongTimeoutTestKit
         Assert.InRange(Left().ProposalBytesMax(isReserved: true), 1000, ValueBytes);
 
         apply.Tell(new CheckpointFailed(index, "no disk space"));
-        Assert.Equal(501, ExpectMsg<AppliedTo>().Index);
+        Assert.Equal(index, ExpectMsg<AppliedTo>().Index);
         Assert.False(Left().IsDownToReserve);
     }
 
@@ -73,14 +73,7 @@ public sealed class ApplyBacklogSpec : LongTimeoutTestKit
     public void Copies_wait_for_the_disk_only_if_they_overflow_the_window(int atOnce, int windowValues, bool spills)
     {
         var storage = new RottingStorage();
-        var segments = new StoreSettings { SegmentCapacity = 10 * ValueBytes };
-        var applier = new Applier(
-            leases => new MvccStore(storage, leases, segments),
-            AppliedStore.EmptyState,
-            RaftConfiguration.Empty,
-            static _ => true);
-        var settings = new ApplySettings(SnapshotCount: 1000) { WindowBytes = windowValues * ValueBytes };
-        var apply = Start(applier, new ViewSource(applier.Store.View), ActorRefs.Nobody, settings);
+        var (apply, _) = StartOn(storage, windowValues);
         var puts = Enumerable.Range(0, 40).Select(static key => Put with { Key = $"{key}" }).ToArray();
         var copies = puts.Select(static put => put with { Value = default, IgnoreValue = true }).Chunk(atOnce);
 
@@ -91,16 +84,50 @@ public sealed class ApplyBacklogSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Failed_checkpoint_lets_the_entries_go_on_and_refuses_new_data()
+    public void Failed_checkpoint_behind_a_window_of_puts_lets_only_other_entries_go_on_and_refuses_new_data()
     {
-        Commit([.. Enumerable.Repeat(Put, 25)]);
+        var again = AppliedStore.Put("a", "") with { IgnoreValue = true };
+        Commit([Put, .. Enumerable.Repeat(again, 9), new DeleteRangeRequest("b"), new CompactionRequest(3), again]);
         Assert.Equal(10, ExpectMsg<AppliedTo>().Index);
 
         _apply.Tell(new CheckpointFailed(10, "no disk space"));
 
-        Assert.Equal(25, ExpectMsg<AppliedTo>().Index);
-        Assert.True(_settings.Space.IsFull);
-        Assert.InRange(_settings.Progress.BacklogBytes, 25 * ValueBytes, 26 * ValueBytes);
+        Assert.Equal(12, ExpectMsg<AppliedTo>().Index);
+        Assert.True(_settings.Space.IsFull && _settings.Progress.HasFailed);
+    }
+
+    [Fact]
+    public void Copies_that_fit_neither_the_window_nor_the_disk_change_nothing_until_there_is_space()
+    {
+        var storage = new RottingStorage { IsFull = true };
+        var (apply, views) = StartOn(storage, windowValues: 60);
+        var puts = Enumerable.Range(0, 40).Select(static key => Put with { Key = $"{key}" }).ToArray();
+        var copies = puts.Select(static put => put with { Value = default, IgnoreValue = true });
+
+        Commit([.. puts, new TxnRequest([], [.. copies], [])], apply);
+        Assert.Equal((40, 41), (ExpectMsg<AppliedTo>().Index, views.Current.Revision));
+
+        storage.IsFull = false;
+        apply.Tell(CheckpointNow.Instance);
+        apply.Tell(new CheckpointTaken(_checkpoint.ExpectMsg<TakeCheckpoint>().Manifest.Index));
+
+        Assert.Equal((41, 42), (ExpectMsg<AppliedTo>().Index, views.Current.Revision));
+        var copied = views.Current.Range(new() { Key = "0", RangeEnd = "a", MinModRevision = 42 });
+        Assert.Equal(Enumerable.Repeat(2L, 40), copied.Kvs.Select(static kv => KeyValue.Parse(kv.Span).Version));
+    }
+
+    [Fact]
+    public void Failed_checkpoint_lets_entries_go_on_behind_any_number_of_tombstones()
+    {
+        var keys = Enumerable.Range(0, 30).Select(static key => $"{key}".PadRight(ValueBytes)).ToArray();
+        Commit([new TxnRequest([], [.. keys.Select(static key => AppliedStore.Put(key, ""))], [])]);
+        _apply.Tell(new CheckpointTaken(ExpectMsg<AppliedTo>().Index));
+        Commit([new DeleteRangeRequest("0", "a"), AppliedStore.Put("b", ""), new CompactionRequest(3)], firstIndex: 2);
+        Assert.Equal(2, ExpectMsg<AppliedTo>().Index);
+
+        _apply.Tell(new CheckpointFailed(2, "no disk space"));
+
+        Assert.Equal(4, ExpectMsg<AppliedTo>().Index);
     }
 
     [Fact]
@@ -118,6 +145,19 @@ public sealed class ApplyBacklogSpec : LongTimeoutTestKit
 
         var part = watch.ExpectMsg<EventsApplied>().View;
         Assert.InRange(part.Index.BytesReplacedSince(before.Index)!.Value, 1, 5 << 20);
+    }
+
+    private (IActorRef Apply, ViewSource Views) StartOn(RottingStorage storage, int windowValues)
+    {
+        var segments = new StoreSettings { SegmentCapacity = 10 * ValueBytes };
+        var applier = new Applier(
+            leases => new MvccStore(storage, leases, segments),
+            AppliedStore.EmptyState,
+            RaftConfiguration.Empty,
+            static _ => true);
+        var settings = new ApplySettings(SnapshotCount: 1000) { WindowBytes = windowValues * ValueBytes };
+        var views = new ViewSource(applier.Store.View);
+        return (Start(applier, views, ActorRefs.Nobody, settings), views);
     }
 
     private IActorRef Start(Applier applier, ViewSource views, IActorRef watch, ApplySettings settings) =>

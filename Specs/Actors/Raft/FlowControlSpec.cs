@@ -86,6 +86,7 @@ public sealed class FlowControlSpec
         {
             sent += leader.Propose(Large).Sent<PeerMessage.AppendEntries>().Count(static m => m.To == Third);
             leader.Flush().Accept(Second, leader.State.Log.LastIndex).Applied(leader.State.Log.LastIndex);
+            leader.Do(static (s, fx) => RaftCore.CheckpointSaved(s, Manifest(s.Log.LastIndex, s.Term), fx));
         }
 
         Assert.Equal((9, 2), (leader.State.Log.CommitIndex, sent));
@@ -106,6 +107,20 @@ public sealed class FlowControlSpec
 
         Assert.Equal((ProposalRefusal.Overloaded, Large.Length), (refusal.Reason, refusal.Payloads.Single().Length));
         Assert.Equal((2, 5), (leader.State.Log.LastIndex, leader.State.Log[2].Data.Length));
+    }
+
+    [Theory]
+    [InlineData(3000, 100, true)]
+    [InlineData(3000, 1000, false)]
+    [InlineData(1000, 100, false)]
+    public void Leader_counts_on_the_queue_of_a_follower_only_if_that_is_much_slower(
+        int followerMilliseconds, int ownMilliseconds, bool admits)
+    {
+        var leader = Report(Leader(), Third, freeBytes: 0);
+        leader.State.Flow.CheckpointTime = TimeSpan.FromMilliseconds(ownMilliseconds);
+        Report(leader, Second, WindowBytes, stageMilliseconds: followerMilliseconds, queueBytes: WindowBytes - Reserve);
+
+        Assert.Equal(admits ? 2 : 1, leader.Propose(Large).State.Log.LastIndex);
     }
 
     [Fact]
@@ -265,7 +280,9 @@ public sealed class FlowControlSpec
         Assert.Equal((log.OffsetAt(0), log.OffsetAt(300)), (log.OffsetAt(-5), log.OffsetAt(long.MaxValue)));
     }
 
-    private static RaftSettings Small(RaftSettings settings) => settings with { WindowBytes = WindowBytes };
+    /// <summary>A follower without a queue is like one with a full queue; see <see cref="WalQueueSpec"/>.</summary>
+    private static RaftSettings Small(RaftSettings settings) =>
+        settings with { WindowBytes = WindowBytes, QueueBytes = 0 };
 
     private static CoreMember Member() => new(adjust: Small);
 
@@ -275,11 +292,16 @@ public sealed class FlowControlSpec
         Member().Receive(Append(1, 0, 0, 4, [.. Enumerable.Range(1, 4).Select(i => Entry(i, 1, Large))])).Flush();
 
     private static CoreMember Report(
-        CoreMember leader, MemberId from, long freeBytes, long commitIndex = 1, int stageMilliseconds = 0)
+        CoreMember leader,
+        MemberId from,
+        long freeBytes,
+        long commitIndex = 1,
+        int stageMilliseconds = 0,
+        long queueBytes = 0)
     {
         var report = new FollowerReport(CanLead: true, 0, TimeSpan.Zero, 0)
         {
-            Window = new(WindowBytes, freeBytes, commitIndex),
+            Window = new(WindowBytes, freeBytes, commitIndex) { QueueBytes = queueBytes },
             StageTime = TimeSpan.FromMilliseconds(stageMilliseconds),
         };
         var state = leader.State;

@@ -13,7 +13,13 @@ internal sealed class RottingStorage : ISegmentStorage
 
     public int Spills { get; private set; }
 
-    void ISegmentStorage.Spill(IEnumerable<Segment> segments) => Spills++;
+    public bool IsFull { get; set; }
+
+    bool ISegmentStorage.TrySpill(IEnumerable<Segment> segments)
+    {
+        Spills++;
+        return !IsFull;
+    }
 
     public Segment Create(int capacity)
     {

@@ -164,6 +164,12 @@ public sealed class ClusterSimulationSpec(ITestOutputHelper output)
     public void Members_that_are_renamed_or_ran_alone_start_no_second_history() => Assert.Empty(
         RunSeeds(SeedsOf(SpecEnvironment.Length(4, 200)), SimSecondHistory.Settings, [SimFault.StartRefused]));
 
+    /// <summary>Replay a seed with <c>--lagging</c>.</summary>
+    [Fact]
+    [Trait("Category", "Extended")]
+    public void Member_that_lags_in_applying_serves_the_quorum_from_its_wal() => Assert.Empty(RunSeeds(
+        SeedsOf(SpecEnvironment.Length(8, 200)), SimOverloadPlan.Lagging, [SimFault.EntriesReadBack]));
+
     /// <summary>Replay a seed with <c>--rolling</c>.</summary>
     [Fact]
     [Trait("Category", "Extended")]

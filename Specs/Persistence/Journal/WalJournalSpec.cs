@@ -208,6 +208,34 @@ public sealed class WalJournalSpec : IDisposable
     }
 
     [Fact]
+    public void Counted_read_of_durable_events_does_not_wait_for_a_write_that_hangs()
+    {
+        var files = new MemoryFileSystem();
+        using var harness = new JournalHarness(_directory, files: files);
+        using var hangs = new ManualResetEventSlim();
+        using var goesOn = new ManualResetEventSlim();
+        var diary = harness.Start("a");
+        harness.Write(diary, "durable");
+        files.Before = operation =>
+        {
+            if (operation == "flush")
+            {
+                hangs.Set();
+                goesOn.Wait();
+            }
+        };
+        diary.Tell(new DiaryActor.Write("pending"));
+        Assert.True(hangs.Wait(WalHarness.WaitTimeout));
+
+        var journal = Akka.Persistence.Persistence.Instance.Apply(harness.System).JournalFor("");
+        var read = journal.Ask<ReplayedMessage>(
+            reader => new ReplayMessages(1, 1, 1, "a", reader), WalHarness.WaitTimeout, CancellationToken.None);
+        WalHarness.Finish(read.ContinueWith(_ => goesOn.Set(), TaskScheduler.Default), "the read");
+
+        Assert.True(read.IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public void Event_that_cannot_be_serialized_is_rejected_and_leaves_nothing_behind()
     {
         using (var first = new JournalHarness(_directory))

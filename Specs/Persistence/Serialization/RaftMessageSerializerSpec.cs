@@ -58,7 +58,7 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
         new PeerMessage.AppendReply(From, To, 3, true, 4, 5, 6) { Window = new(9, -8, 7) },
         new PeerMessage.HeartbeatReply(From, To, 3, 4, 5, 6, new(true, 2, default, 0)
         {
-            Window = new(9, 8, 7),
+            Window = new(9, 8, 7) { QueueBytes = 6 },
             StageTime = TimeSpan.FromSeconds(2),
         }),
         new PeerMessage.RecoveryStatusReply(From, To, 4, 5, 6, RecoveryStatus.Leading) { Configuration = RaftConfiguration.OfVoters(From, To), AppliedIndex = 3 },

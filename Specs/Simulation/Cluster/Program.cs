@@ -17,6 +17,7 @@ internal static class Program
         --pair with --seed or --seeds                                the runs of two members with an arbiter
         --catch-up with --seed or --seeds                            the runs in which a member catches up under load
         --overload with --seed or --seeds                            the runs in which a stage cannot keep up
+        --lagging with --seed or --seeds                             the runs whose quorum needs a member that lags
         --rolling with --seed or --seeds                             the rolling restarts of a healthy cluster
         --copies with --seed or --seeds                              a quorum that is put back to older copies
         --mistakes with --seed or --seeds                            members that are renamed, or one that ran alone
@@ -43,6 +44,7 @@ internal static class Program
             : options.ContainsKey("--pair") ? SimSettings.Pair
             : options.ContainsKey("--catch-up") ? SimCatchUpPlan.Settings
             : options.ContainsKey("--overload") ? SimOverloadPlan.Settings
+            : options.ContainsKey("--lagging") ? SimOverloadPlan.Lagging
             : options.ContainsKey("--rolling") ? SimRollingRestart.Settings
             : options.ContainsKey("--copies") ? SimFormerQuorum.Settings
             : options.ContainsKey("--mistakes") ? SimSecondHistory.Settings

@@ -51,6 +51,7 @@ internal enum SimFault
     StageSlowed,
     WriteThrottled,
     LongLogReplayed,
+    EntriesReadBack,
     ClockRate,
     ClockJump,
     LeaderTransfer,

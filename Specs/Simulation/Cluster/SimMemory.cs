@@ -1,3 +1,4 @@
+using ActorEtcd.Log;
 using ActorEtcd.Nodes;
 
 namespace ActorEtcd.Specs.Simulation.Cluster;
@@ -49,6 +50,13 @@ internal sealed class SimMemory(SimWorld world, SimOverloadPlan plan)
             $"{member.Number + 1} holds {heap.BufferBytes} of {buffersMax}, {heap.UnflushedBytes} of {unflushedMax}");
         Check(member, heap.BufferBytes, buffersMax, $"buffers ({heap.LargestBuffers})");
         Check(member, heap.UnflushedBytes, unflushedMax, "unflushed segments");
+
+        // That case writes its log with a larger heap.
+        if (plan.Case != SimOverloadCase.LongWal)
+        {
+            long stored = member.Disk.Durable.ToRecovered().Entries.Sum(static entry => Window.CostOf(entry.Data));
+            Check(member, stored, window + s.Raft.QueueBytes + uncommitted, "entries in its WAL");
+        }
     }
 
     private void Check(SimMember member, long bytes, long bytesMax, string what) => world.Check(

@@ -31,6 +31,7 @@ internal static class SimNodeSettings
             flags, start, peers, member.Segments.Storage, config, world.Fail, member.HeapBytes);
         TimeSpan now = world.Now + TimeSpan.FromMilliseconds(member.RunNumber);
         real.Apply.Space.Reserve = run.Overload is null ? null : new SimReserve(member);
+        long windowBytes = member.WindowBytes ?? real.Raft.WindowBytes;
         return real with
         {
             Raft = real.Raft with
@@ -41,7 +42,9 @@ internal static class SimNodeSettings
                 InFlightAppendsMax = 4,
                 ApplyBytesMax = 3 * run.ApplyBatchBytesMax,
                 ApplyBatchBytesMax = run.ApplyBatchBytesMax,
-                WindowBytes = member.WindowBytes ?? real.Raft.WindowBytes,
+                WindowBytes = windowBytes,
+                QueueBytes = run.HasMemberWithoutQueue && member.Number == 1 ? 0 : run.QueueWindows * windowBytes,
+                DropsAboveBytes = run.DropsEntriesAtOnce ? 0 : null,
 
                 // A run may keep no entries at all, whereas a member's setting takes 0 for its default.
                 CatchUpEntries = run.CatchUpEntries,

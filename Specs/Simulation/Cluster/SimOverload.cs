@@ -48,6 +48,8 @@ internal sealed partial class SimOverload(SimWorld world, SimOverloadPlan plan)
             SimOverloadCase.NewLeader => NewLeader,
             SimOverloadCase.FullDisk => _ => FullDisk(),
             SimOverloadCase.Replacement => Replacement,
+            SimOverloadCase.LaggingVoter => LaggingVoter,
+            SimOverloadCase.LaggingLeader => LaggingLeader,
             _ => LargeEntry,
         };
         if (Await(Allowance, IsServing, "a healthy cluster loses its leader"))

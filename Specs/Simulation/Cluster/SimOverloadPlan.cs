@@ -11,6 +11,8 @@ internal enum SimOverloadCase
     FullDisk,
     Replacement,
     LargeEntry,
+    LaggingVoter,
+    LaggingLeader,
 }
 
 /// <summary>What is wrong with a stage.</summary>
@@ -52,15 +54,20 @@ internal sealed record SimOverloadPlan
     /// <summary>Any 72 seeds in a row have all combinations of a case, a stage and an ailment.</summary>
     public static SimSettings Settings(int seed) => Settings(seed, (SimOverloadCase)(seed % 8));
 
+    /// <summary>Any eight seeds in a row have both cases with a slow and a hung data disk or apply actor.</summary>
+    public static SimSettings Lagging(int seed) =>
+        Settings(seed, seed % 2 == 0 ? SimOverloadCase.LaggingVoter : SimOverloadCase.LaggingLeader);
+
     public static SimSettings Settings(int seed, SimOverloadCase which)
     {
         var random = new Random(seed);
         int heapBytes = random.Next(6 << 20, 8 << 20);
+        bool isLagging = which is SimOverloadCase.LaggingVoter or SimOverloadCase.LaggingLeader;
         var plan = new SimOverloadPlan
         {
             Case = which,
-            Stage = (SimStageName)(seed % 3),
-            Ailment = (SimAilment)(seed / 3 % 3),
+            Stage = (SimStageName)(isLagging ? 1 + (seed / 2 % 2) : seed % 3),
+            Ailment = (SimAilment)(isLagging ? seed / 4 % 2 : seed / 3 % 3),
             ValueBytes = random.Next(16, 32) << 10,
             Slowness = random.Next(3, 8),
             EntryBytesMax = which == SimOverloadCase.LargeEntry ? heapBytes / 4 : RequestBytesMax,
@@ -69,7 +76,7 @@ internal sealed record SimOverloadPlan
         return new SimSettings
         {
             Seed = seed,
-            Members = random.Next(6) == 0 && !isReplacement ? 5 : 3,
+            Members = random.Next(6) == 0 && !isReplacement && !isLagging ? 5 : 3,
             Spares = isReplacement ? 1 : 0,
             Clients = 1,
             Watchers = 1,
@@ -77,6 +84,8 @@ internal sealed record SimOverloadPlan
             IsFifo = true,
             DelayMax = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 10 : 100),
             HeapBytes = heapBytes,
+            QueueWindows = isLagging ? 8 : 2,
+            HasMemberWithoutQueue = !isLagging && seed / 8 % 2 == 1,
             RequestBytesMax = RequestBytesMax,
             AppendBytesMax = 64 << 10,
             ApplyBatchBytesMax = 32 << 10,

@@ -130,7 +130,7 @@ internal static class SimPlant
         }
 
         long last = Math.Max(m.Entries[^1].Index, s.Log.CommitIndex);
-        if (last < s.Log.LastIndex && last > s.Log.BaseIndex)
+        if (last < s.Log.LastIndex && last > s.Log.DroppedIndex)
         {
             s.Log.TruncateFrom(last + 1);
             member.Tell("log", new PersistEntries(0, last - 1, [s.Log[last]], 0));

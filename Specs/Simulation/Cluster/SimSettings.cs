@@ -75,6 +75,15 @@ internal sealed record SimSettings
     /// <summary>Replaces the heap's window, so that small entries fill it. Stages then get slow too.</summary>
     public long? WindowBytes { get; init; }
 
+    /// <summary>The size of each member's queue in its WAL, as a multiple of its window.</summary>
+    public int QueueWindows { get; init; } = 4;
+
+    /// <summary>The second member has no queue, so it reports and declines as release 0.8.0 does.</summary>
+    public bool HasMemberWithoutQueue { get; init; }
+
+    /// <summary>Members keep no committed entry in memory, so that every other fault meets reads of the WAL.</summary>
+    public bool DropsEntriesAtOnce { get; init; }
+
     public bool PreVote { get; init; } = true;
 
     public bool CheckQuorum { get; init; } = true;
@@ -276,6 +285,8 @@ internal sealed record SimSettings
             LateConnectionRate = 0.25,
             HeapBytes = (192L << 20) << random.Next(6),
             WindowBytes = random.Next(2) == 0 ? 600 << random.Next(5) : null,
+            HasMemberWithoutQueue = seed % 3 == 1,
+            DropsEntriesAtOnce = seed % 3 == 2,
         };
     }
 }

@@ -81,6 +81,9 @@ internal sealed class SimTap
             case LogReplayed m:
                 _world.Invariants.Replayed(_member, m.Rest);
                 break;
+            case LogRead { IsPiece: true, Log: not null } when _actor == "raft":
+                _world.Count(SimFault.EntriesReadBack);
+                break;
             case PersistEntries m when _actor == "log":
                 _world.Invariants.Appended(_member, m);
                 break;

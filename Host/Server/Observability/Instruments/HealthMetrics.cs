@@ -48,7 +48,7 @@ internal static class HealthMetrics
             ]);
         registry.GaugeOf(
             "actor_etcd_window_bytes",
-            "The backlog at which this member takes no more entries.",
+            "The backlog beyond which entries wait in the WAL, and this member admits none as the leader.",
             () => node.Settings.Raft.WindowBytes);
         registry.GaugesOf(
             "actor_etcd_pair_state",

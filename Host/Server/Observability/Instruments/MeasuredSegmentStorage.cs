@@ -38,7 +38,7 @@ internal sealed class MeasuredSegmentStorage(ISegmentStorage inner, CommitMetric
 
     long? ISegmentStorage.FreeBytes(long wanted) => inner.FreeBytes(wanted);
 
-    void ISegmentStorage.Spill(IEnumerable<Segment> segments) => inner.Spill(segments);
+    bool ISegmentStorage.TrySpill(IEnumerable<Segment> segments) => inner.TrySpill(segments);
 
     public void Drop(Segment segment) => inner.Drop(segment);
 
