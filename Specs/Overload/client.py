@@ -49,11 +49,11 @@ def refusals():
 
 
 class Client:
-    def __init__(self, port, is_slow=False):
+    def __init__(self, port, is_slow=False, proxy_port=None):
         """A slow client's window does not grow, so that the member has to keep what it has not read."""
         self._port, self._sockets = port, set()
         self._channel = grpc.insecure_channel(
-            f"127.0.0.1:{port}", [*OPTIONS, ("grpc.http2.bdp_probe", int(not is_slow))])
+            f"127.0.0.1:{proxy_port or port}", [*OPTIONS, ("grpc.http2.bdp_probe", int(not is_slow))])
 
     def close(self):
         self._channel.close()
@@ -65,10 +65,10 @@ class Client:
         with refusals():
             return self._channel.unary_unary(f"/etcdserverpb.{method}")(request, timeout=timeout)
 
-    def call_all(self, method, requests):
+    def call_all(self, method, requests, keep=None):
         """Has them all in flight at once."""
         with refusals():
-            start = self._channel.unary_unary(f"/etcdserverpb.{method}").future
+            start = self._channel.unary_unary(f"/etcdserverpb.{method}", response_deserializer=keep).future
             return [call.result() for call in [start(request, timeout=TIMEOUT) for request in requests]]
 
     def stream(self, method, *requests, before_reading=lambda: None):

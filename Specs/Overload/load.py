@@ -9,7 +9,7 @@ from random import Random
 
 from client import Client, Refused, put, revision_of
 from grpc_connection import field, fields, first
-from traffic import KEPT, HeavyClient, SlowReader
+from traffic import KEPT, HeavyClient, PairedClient, SlowReader
 
 SERVED = "served"
 PATIENCE = 10
@@ -31,8 +31,9 @@ def write_and_read(client, key, timeout):
 
 
 class Load:
-    def __init__(self, plan, store, ports, seconds):
+    def __init__(self, plan, store, ports, proxy_port, seconds):
         self.plan, self.store, self._ports, self._seconds = plan, store, ports, seconds
+        self._proxy_port = proxy_port if plan.has_proxy else None
         self.has_ended, self.light_client_is_done = threading.Event(), threading.Event()
         self.acknowledged, self.outcomes, self.problems = {}, collections.Counter(), []
         self.compacted = self.longest_wait = 0
@@ -43,13 +44,14 @@ class Load:
         random, targets = Random(self.plan.seed), itertools.cycle(self.plan.targets)
         self._spawn(self._light_client, self.plan.light_member)
         self._spawn(self._operator, self.plan.light_member)
-        for kind, count in self.plan.clients.items():
-            for _ in range(count):
-                self._spawn(self._heavy_client, next(targets), kind, Random(random.random()))
+        for traffic, clients in (HeavyClient, self.plan.clients), (PairedClient, self.plan.pairs):
+            for kind in (kind for kind, count in clients.items() for _ in range(count)):
+                self._spawn(self._heavy_client, next(targets), traffic, kind, Random(random.random()), is_heavy=True)
         for kind, count in self.plan.readers.items():
             for number in range(count):
                 member, delay = self.plan.reader_member, 0.8 * self._seconds * number / count
-                self._spawn(self._slow_reader, member, kind, Random(random.random()), delay, is_slow=True)
+                self._spawn(
+                    self._slow_reader, member, kind, Random(random.random()), delay, is_heavy=True, is_slow=True)
         return self
 
     def __exit__(self, *_):
@@ -69,14 +71,14 @@ class Load:
             self.compacted = revision
             client.call("KV/Compact", field(1, revision))
 
-    def _spawn(self, work, member, *arguments, is_slow=False):
+    def _spawn(self, work, member, *arguments, is_heavy=False, is_slow=False):
         def run():
             try:
                 work(client, *arguments)
             except Exception:
                 self.problems.append(traceback.format_exc())
 
-        self._clients.append(client := Client(self._ports[member], is_slow))
+        self._clients.append(client := Client(self._ports[member], is_slow, self._proxy_port if is_heavy else None))
         self._threads.append(threading.Thread(target=run, daemon=True))
         self._threads[-1].start()
 
@@ -93,8 +95,8 @@ class Load:
             self.has_ended.wait(RETRY_SECONDS)
         return outcome
 
-    def _heavy_client(self, client, kind, random):
-        work = getattr(HeavyClient(self, client, random), kind)
+    def _heavy_client(self, client, traffic, kind, random):
+        work = getattr(traffic(self, client, random), kind)
         while not self.has_ended.is_set():
             self._attempt(kind, work)
 

@@ -11,11 +11,12 @@ from client import Client
 from grpc_connection import field, first
 from local_cluster import LocalCluster
 from memory import metric
-from plan import CPU, DATA_DISK, MEMBERS
+from plan import CPU, DATA_DISK, MEMBERS, PROXY, SLOW_MEMBER
 from stores import SHAPES, Shape, fill
 
 LIMIT_BYTES = 256 << 20
 START_SECONDS = 60
+PROCESSES = [*MEMBERS, PROXY]
 DIRECTORIES = [f"{kind}{member}" for kind in ("m", "wal") for member in MEMBERS]
 LACK_OF_MEMORY = re.compile(
     r".*(MemoryException|[Oo]ut of memory|Insufficient memory|the heap is full|do not fit in memory).*")
@@ -31,10 +32,11 @@ class Store:
 
 class Members:
     def __init__(self, program, stack):
-        self._memory = [stack.enter_context(MemoryCgroup(f"m{member}", LIMIT_BYTES)) for member in MEMBERS]
+        self._memory = [stack.enter_context(MemoryCgroup(f"m{each}", LIMIT_BYTES)) for each in PROCESSES]
         self._cpu = [stack.enter_context(CpuCgroup(f"m{member}")) for member in MEMBERS]
         self.cluster = stack.enter_context(LocalCluster(program, program, client_tls=False, peer_tls=False))
         self._home, self._stores, self._flags, self._kills = Path(self.cluster.home).resolve(), {}, [], []
+        self.proxy_port = self.cluster.spare_ports[0]
         self.cluster.run(["cc", "-O2", "-shared", "-fPIC", "-o", "slow_disk.so",
                           str(Path(__file__).resolve().with_name("slow_disk.c")), "-ldl", "-lpthread"])
 
@@ -60,6 +62,9 @@ class Members:
                 directory = f"m{member}" if plan.stage == DATA_DISK else f"wal{member}"
                 variables |= {"LD_PRELOAD": self._home / "slow_disk.so", "SLOW_DISK_ROOT": self._home / directory,
                               "SLOW_DISK_BYTES": plan.speed << 20}
+            if is_slow and plan.has_full_disk and member == SLOW_MEMBER:
+                variables |= {"LD_PRELOAD": self._home / "slow_disk.so",
+                              "FULL_DISK_ROOT": self._home / f"m{member}/member/segments"}
             launcher = [*self._memory[member].launcher, *self._cpu[member].launcher,
                         "env", *(f"{name}={value}" for name, value in variables.items())]
             self.cluster.start(member, flags=flags, launcher=launcher)
@@ -67,6 +72,15 @@ class Members:
             self.retry(lambda: self.cluster.post(member, "kv/range", {"key": "AA=="}))
             if metric(self.cluster, member, "actor_etcd_heap_limit_bytes") > LIMIT_BYTES:
                 raise SystemExit("the members do not see the limit of their cgroup")
+
+    def start_proxy(self, plan):
+        """It logs, exits and is killed as a fourth member."""
+        self.cluster.launch(PROXY, [
+            *self._memory[PROXY].launcher, self.cluster.server, "grpc-proxy", "start",
+            f"--listen-addr=127.0.0.1:{self.proxy_port}",
+            f"--endpoints={','.join(self.cluster.urls[member] for member in plan.targets)}"])
+        with contextlib.closing(Client(self.proxy_port)) as client:
+            self.retry(client.revision)
 
     def retry(self, work):
         return self.cluster.retry(work, START_SECONDS, pause=0.03)
@@ -102,7 +116,7 @@ class Members:
         return max(cgroup.anonymous_bytes() for cgroup in self._memory)
 
     def memory_failures(self):
-        for member in MEMBERS:
+        for member in PROCESSES:
             if self._memory[member].kills() > self._kills[member]:
                 yield f"the kernel has killed m{member} for lack of memory"
             if lines := [found[0] for found in map(LACK_OF_MEMORY.match, self._log(member)) if found]:
@@ -124,7 +138,7 @@ class Members:
         self._kills = [cgroup.kills() for cgroup in self._memory]
         for directory in DIRECTORIES:
             shutil.rmtree(self._home / directory, ignore_errors=True)
-        for member in MEMBERS:
+        for member in PROCESSES:
             (self._home / f"m{member}.log").write_text("")
 
     def _prepare(self, name):

@@ -3,10 +3,11 @@ from random import Random
 
 from client import MAX_VALUE_BYTES
 from stores import SHAPES
-from traffic import HeavyClient, SlowReader, kinds
+from traffic import HeavyClient, PairedClient, SlowReader, kinds
 
 MEMBERS = range(3)
 SLOW_MEMBER = 0
+PROXY = len(MEMBERS)
 DATA_DISK, WAL_DISK, CPU = "data disk", "WAL disk", "CPU"
 WINDOW_BYTES, TOMBSTONE_BYTES = 36 << 20, 24
 
@@ -53,6 +54,15 @@ class Plan:
         if self.readers and random.random() < 0.5:
             self.clients.setdefault("new_keys", 4)
 
+        self.pairs = {
+            kind: random.choice((1, 4)) for kind in random.sample(kinds(PairedClient), random.choice((0, 1, 2)))}
+        self.has_proxy = random.random() < 0.25
+
+        # The light client needs a quorum with space, and only copies of values outgrow their entries.
+        self.has_full_disk = self.slow == "a follower" and random.random() < 0.4
+        if self.has_full_disk:
+            self.clients.setdefault("ignored_values", 1)
+
     def unavoidable_wait(self, store):
         """A delete is never refused, so slow data disks at all members must write its tombstones, behind a window."""
         deletes_store = "deletes" in self.clients or ("leases" in self.clients and store.shape.is_leased)
@@ -67,7 +77,9 @@ class Plan:
         unit = "millicores" if self.stage == CPU else "MiB/s"
         compaction = f"every {self.compaction_seconds} s" if self.compaction_seconds else "when full"
         return (f"store '{self.store}'{' with a tight quota' * self.has_tight_quota}, compacted {compaction}; "
-                f"{self.cpus} CPUs; {self.stage} of {self.speed} {unit} at {self.slow}; m{self.leader} leads; "
-                f"at {' '.join(f'm{member}' for member in self.targets)}: {counted(self.clients)} "
+                f"{self.cpus} CPUs; {self.stage} of {self.speed} {unit} at {self.slow}"
+                f"{', whose data disk is full' * self.has_full_disk}; m{self.leader} leads; "
+                f"at {' '.join(f'm{member}' for member in self.targets)}{' through a proxy' * self.has_proxy}: "
+                f"{counted(self.clients | self.pairs)} "
                 f"with {self.value_bytes} bytes; "
                 f"readers of {self.reader_bytes} bytes/s at m{self.reader_member}: {counted(self.readers)}")

@@ -29,7 +29,7 @@ from load import SERVED, Load, write_and_read
 from local_cluster import program
 from members import Members
 from plan import MEMBERS, Plan
-from traffic import KEPT, HeavyClient, kinds
+from traffic import KEPT, HeavyClient, PairedClient, kinds
 
 # With this many seeds, a kind of request that was never served is malformed.
 SEEDS_FOR_ALL_KINDS = 100
@@ -48,6 +48,8 @@ class Run:
             store = self.members.restore(self.plan.store)
             self.members.start(self.plan, is_slow=True)
             self.members.lead(self.plan.leader)
+            if self.plan.has_proxy:
+                self.members.start_proxy(self.plan)
             acknowledged = self.overload(store)
             phase, began = "the restart", time.monotonic()
             self.members.start(self.plan)
@@ -63,7 +65,7 @@ class Run:
     def overload(self, store):
         self.members.throttle(self.plan)
         peak = 0
-        with Load(self.plan, store, self.members.cluster.ports, self.seconds) as load:
+        with Load(self.plan, store, self.members.cluster.ports, self.members.proxy_port, self.seconds) as load:
             while not load.light_client_is_done.wait(0.1) and not self.members.exits():
                 peak = max(peak, self.members.anonymous_bytes())
             self.problems += self.members.exits()
@@ -129,7 +131,7 @@ def search(members, plans, options):
             failed.append(str(plan.seed))
     if failed:
         sys.exit(f"FAILED: --seeds {' '.join(failed)}; the logs are in {options.logs}")
-    unserved = [kind for kind in kinds(HeavyClient) if not outcomes[kind, SERVED]]
+    unserved = [kind for kind in kinds(HeavyClient) + kinds(PairedClient) if not outcomes[kind, SERVED]]
     if unserved and len(plans) >= SEEDS_FOR_ALL_KINDS:
         print_outcomes(outcomes)
         sys.exit(f"FAILED: no seed has served {', '.join(unserved)}")

@@ -1,6 +1,8 @@
 """What heavy clients and slow readers do. Each of their methods is a kind of traffic that a seed can draw."""
 import base64
 import collections
+import contextlib
+import itertools
 import json
 import os
 
@@ -159,6 +161,56 @@ class HeavyClient(Traffic):
 
     def v2_lists(self):
         drain(self._client.http("GET", V2_LIST))
+
+
+class PairedClient(Traffic):
+    """Like a heavy client, with two sizes that are each within their limit. Their product is what takes memory."""
+
+    def _size(self, most):
+        """The limit itself, or a size of any order of magnitude below it."""
+        return self._random.choice((most, round(most ** self._random.random())))
+
+    def _wide_range(self):
+        return self._keys(self._size(self._load.store.keys))
+
+    def calls_times_keys(self):
+        request = self._wide_range() + self._maybe(KEYS_ONLY, self._order())
+        self._client.call_all("KV/Range", [request] * self._size(200), keep=revision_of)
+
+    def calls_times_values(self):
+        request = field(1, big_key(0)) + field(2, big_key(self._size(MAX_OPERATIONS)))
+        self._client.call_all("KV/Range", [request] * self._size(200), keep=revision_of)
+
+    def puts_times_values(self):
+        value = self._value[:self._size(len(self._value))]
+        self._client.call_all("KV/Put", [put(b"paired", value) + field(4, 1)] * self._size(200), keep=revision_of)
+
+    def watchers_times_puts(self):
+        """The watchers of one stream either filter the puts out, or leave their events unread."""
+        count, no_put = self._size(10_000), field(5, 0)
+        create = field(1, prefix(b"watched/") + self._random.choice((no_put, b"")))
+        puts = [put(b"watched/%d" % number, b"") for number in range(self._size(200))]
+        with contextlib.closing(self._client.stream("Watch/Watch", *[create] * count)) as responses:
+            drain(itertools.islice(responses, count))
+            for _ in range(self._size(20)):
+                self._client.call_all("KV/Put", puts, keep=revision_of)
+
+    def operations_times_key_bytes(self):
+        count = self._size(MAX_OPERATIONS)
+        key_bytes = self._size(MAX_VALUE_BYTES // count - 30)
+        keys = [(b"paired/%d" % number).ljust(key_bytes, b".") for number in range(count)]
+        self._client.call("KV/Txn", txn(puts=[put(key, b"") for key in keys]))
+        self._client.call("KV/Txn", txn(deletes=[field(1, key) + field(3, 1) for key in keys]))
+
+    def transactions_times_ranges(self):
+        """The operations of a nested transaction count together with those of its parent."""
+        count = self._size(MAX_OPERATIONS - 1)
+        inner = txn(ranges=[self._wide_range() + self._maybe(KEYS_ONLY)] * self._size(MAX_OPERATIONS - count))
+        self._client.call("KV/Txn", field(2, field(4, inner)) * count)
+
+    def listings_times_leased_keys(self):
+        request = field(1, self._random.choice(LEASES)) + field(2, 1)
+        self._client.call_all("Lease/LeaseTimeToLive", [request] * self._size(200), keep=revision_of)
 
 
 class SlowReader(Traffic):
