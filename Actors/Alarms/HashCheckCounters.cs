@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Alarms;
 
 /// <summary>Counters of hash checks and scrubbing since start. Each can be read from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HashCheckCounters
+internal sealed class HashCheckCounters
 {
     private long _comparisons;
     private long _differences;

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using ActorEtcd.Apply;
 
 namespace ActorEtcd.Alarms;
 
 /// <summary>Settings of the divergence checks between members.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HashCheckSettings
+internal sealed record HashCheckSettings
 {
     /// <summary>Interval between comparisons of the checksum of recent writes.</summary>
     public TimeSpan SumInterval { get; init; } = TimeSpan.FromSeconds(1);

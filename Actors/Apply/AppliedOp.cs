@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Apply;
 
 /// <summary>The kind of an applied command, named as in <c>etcd_server_apply_duration_seconds</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AppliedOp
+internal enum AppliedOp
 {
     Range,
     Put,

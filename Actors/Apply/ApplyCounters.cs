@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Apply;
@@ -7,8 +6,7 @@ namespace ActorEtcd.Apply;
 /// Store operation counters, readable from any thread. Reading threads count ranges and read-only transactions; the apply actor counts
 /// the rest.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ApplyCounters
+internal sealed class ApplyCounters
 {
     private long _ranges;
     private long _puts;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorEtcd.Backup;
 using ActorEtcd.Log;
 
@@ -6,8 +5,7 @@ namespace ActorEtcd.Apply;
 
 /// <summary>Limits of the apply actor.</summary>
 /// <param name="SnapshotCount">Applied entries after which a checkpoint is taken (etcd: <c>--snapshot-count</c>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ApplySettings(long SnapshotCount)
+internal sealed record ApplySettings(long SnapshotCount)
 {
     public ICompactionObserver Compaction { get; init; } = SilentCompactionObserver.Instance;
 

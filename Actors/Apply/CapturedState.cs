@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorEtcd.Dispatch;
 using ActorEtcd.Log;
 using ActorEtcd.Store;
@@ -12,8 +11,7 @@ internal sealed record CaptureState(Pending<CapturedState> Reply) : IAwaitedRequ
 }
 
 /// <summary>An immutable copy of the replicated state at the view's applied index.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CapturedState(StoreView View, ReplicatedState State, RaftConfiguration Configuration)
+internal sealed record CapturedState(StoreView View, ReplicatedState State, RaftConfiguration Configuration)
 {
     /// <summary>The leaderships of the log that has led to it; null if they are unknown.</summary>
     internal TermHistory? Terms { get; init; }

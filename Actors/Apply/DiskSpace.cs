@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Apply;
 
 /// <summary>
 /// Whether this member's disks have space. Each flag has one writer; any thread reads. While space is low, commands that add
 /// data are refused, so that what is left serves the commands that free space. Reads continue.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DiskSpace
+internal sealed class DiskSpace
 {
     /// <summary>Two files of the WAL, which it can allocate between two looks at the volume.</summary>
     private const long LogSlackBytes = 128 << 20;

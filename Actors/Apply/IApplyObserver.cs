@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Apply;
 
 /// <summary>Receives apply latencies for metrics. Called on the apply actor's thread; must not block or throw.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IApplyObserver
+internal interface IApplyObserver
 {
     /// <param name="op">The kind of command.</param>
     /// <param name="isSuccess">

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Apply;
 
 /// <summary>Receives compaction progress on the apply actor's thread; must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICompactionObserver
+internal interface ICompactionObserver
 {
     /// <summary>A slice removed compacted revisions from the index. Applying was paused for the duration.</summary>
     void IndexSlice(TimeSpan duration, long changes);

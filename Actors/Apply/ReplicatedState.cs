@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorEtcd.Auth;
 using ActorEtcd.Lease;
 using ActorEtcd.Members;
@@ -9,8 +8,7 @@ using ActorEtcd.V2;
 namespace ActorEtcd.Apply;
 
 /// <summary>The replicated state other than the key-value history, as stored in a checkpoint.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicatedState(
+internal sealed record ReplicatedState(
     MemberTable Members,
     ImmutableArray<LeaseRecord> Leases,
     ImmutableSortedSet<AlarmMember> Alarms)

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Auth;
 
 /// <summary>
@@ -10,10 +8,6 @@ public sealed record AuthInfo(string User, ulong Revision)
 {
     /// <summary>The requester of an anonymous command.</summary>
     public static readonly AuthInfo Anonymous = new(string.Empty, 0);
-
-    /// <summary>The former name of <see cref="Anonymous"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static readonly AuthInfo Nobody = Anonymous;
 
     /// <summary>
     /// The requester of commands with <see cref="Credentials.Internal"/>. While auth is enabled the user root exists and has the root

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.Auth;
 
@@ -8,8 +7,7 @@ namespace ActorEtcd.Auth;
 /// Users, roles and whether auth is enabled. Part of the replicated state. Immutable, so any thread can use it and detect changes by
 /// reference.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AuthState
+internal sealed class AuthState
 {
     /// <summary>The state of a new cluster. As in etcd, its revision is 1.</summary>
     public static readonly AuthState Initial = new(

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.Auth;
 
@@ -7,8 +6,7 @@ namespace ActorEtcd.Auth;
 /// A user (etcd: <c>authpb.User</c>). A user without a password is known by a client certificate only. Roles are in the
 /// order of their names' bytes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AuthUser(string Name, Bytes PasswordHash, bool HasNoPassword, ImmutableArray<string> Roles)
+internal sealed record AuthUser(string Name, Bytes PasswordHash, bool HasNoPassword, ImmutableArray<string> Roles)
 {
     /// <summary>The user, and the role, that may do everything.</summary>
     public const string Root = "root";

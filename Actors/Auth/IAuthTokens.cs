@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Auth;
 
 /// <summary>
 /// A member's token provider (etcd: <c>auth.TokenProvider</c>). The apply actor updates it in log order and any thread may query it, so
 /// implementations must be thread-safe and must not block.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IAuthTokens
+internal interface IAuthTokens
 {
     /// <summary>The random part of a new simple token; empty if tokens are signed.</summary>
     string NewPrefix();

@@ -10,7 +10,7 @@ namespace ActorEtcd.Client;
 public sealed partial class EtcdNode
 {
     /// <summary>Users and roles as applied by this member.</summary>
-    public AuthState Auth => _running.Replicated.Auth;
+    internal AuthState Auth => _running.Replicated.Auth;
 
     /// <summary>
     /// Runs a user or role request through the log and returns its result. Throws <see cref="EtcdException"/> if it is refused.

@@ -189,11 +189,11 @@ public sealed partial class EtcdNode
 
     /// <summary>Reads a range from a view. The caller must have checked permissions.</summary>
     /// <exception cref="EtcdException">FutureRev, Compacted, or Corrupt if a record fails its checksum.</exception>
-    public RangeResult Range(StoreView view, RangeRequest request)
+    internal RangeResult Range(StoreView view, RangeRequest request)
         => ReadIntact(view, request, static (view, request) => view.Range(request));
 
     /// <summary>The newest view, after checking that the requester may read the range. The view stays valid indefinitely.</summary>
-    public ValueTask<StoreView> ViewForAsync(RangeRequest request, Credentials credentials)
+    internal ValueTask<StoreView> ViewForAsync(RangeRequest request, Credentials credentials)
         => ReadAllowedAsync(request, static (node, _) => node.View, credentials);
 
     /// <summary>Otherwise each retry fails until the scrubber gets there, which takes hours in a large store.</summary>

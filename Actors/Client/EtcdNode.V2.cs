@@ -8,10 +8,10 @@ namespace ActorEtcd.Client;
 public sealed partial class EtcdNode
 {
     /// <summary>The v2 store as applied by this member.</summary>
-    public V2Source V2 => _running.Replicated.V2;
+    internal V2Source V2 => _running.Replicated.V2;
 
     /// <summary>A change of the v2 store.</summary>
-    public ValueTask<V2Result> V2Async(V2Request request) => V2Async(request, caller: null);
+    internal ValueTask<V2Result> V2Async(V2Request request) => V2Async(request, caller: null);
 
     internal async ValueTask<V2Result> V2Async(V2Request request, Caller? caller)
         => (V2Result)await SubmitAsync(request, requester: null, caller).ConfigureAwait(false);
@@ -21,7 +21,7 @@ public sealed partial class EtcdNode
     /// <param name="isRecursive">Include all descendants.</param>
     /// <param name="isQuorum">Make the read linearizable.</param>
     /// <param name="now">Unix nanoseconds, for times to live.</param>
-    public async ValueTask<(V2Event? Event, V2Error? Error)> V2GetAsync(string path, bool isRecursive, bool isQuorum, long now)
+    internal async ValueTask<(V2Event? Event, V2Error? Error)> V2GetAsync(string path, bool isRecursive, bool isQuorum, long now)
     {
         if (isQuorum)
         {
@@ -34,8 +34,8 @@ public sealed partial class EtcdNode
     }
 
     /// <summary>Registers a v2 watcher.</summary>
-    public void V2Watch(V2Watch watch) => _running.Actors.V2Watch.Tell(watch);
+    internal void V2Watch(V2Watch watch) => _running.Actors.V2Watch.Tell(watch);
 
     /// <summary>Unregisters a v2 watcher.</summary>
-    public void V2Unwatch(IV2Watcher watcher) => _running.Actors.V2Watch.Tell(new V2Unwatch(watcher));
+    internal void V2Unwatch(IV2Watcher watcher) => _running.Actors.V2Watch.Tell(new V2Unwatch(watcher));
 }

@@ -29,7 +29,7 @@ public sealed partial class EtcdNode
     /// place.
     /// </summary>
     /// <exception cref="Wire.MalformedMessageException">The bytes are not a valid put request.</exception>
-    public ValueTask<OpResult> PutAsync(in ReadOnlySequence<byte> encoded, Credentials credentials = default)
+    internal ValueTask<OpResult> PutAsync(in ReadOnlySequence<byte> encoded, Credentials credentials = default)
     {
         if (Auth.IsEnabled || credentials.IsInternal)
         {
@@ -46,7 +46,7 @@ public sealed partial class EtcdNode
 
     /// <summary>A put without a requester whose command is encoded already, with <paramref name="requestId"/> from <see cref="NextRequestId"/>.</summary>
     /// <exception cref="ArgumentException">The payload is not an encoded put.</exception>
-    public ValueTask<OpResult> PutEncodedAsync(ulong requestId, PutRequest request, ReadOnlyMemory<byte> payload)
+    internal ValueTask<OpResult> PutEncodedAsync(ulong requestId, PutRequest request, ReadOnlyMemory<byte> payload)
     {
         // Only here does a caller supply a whole log entry, and an unknown command would stop every member.
         payload = payload.ToArray();
@@ -59,7 +59,7 @@ public sealed partial class EtcdNode
         return _admission.SubmitAsync(new(requestId, request, payload, Caller: null));
     }
 
-    public ulong NextRequestId() => Settings.RequestIds.Next();
+    internal ulong NextRequestId() => Settings.RequestIds.Next();
 
     public ValueTask<OpResult> DeleteRangeAsync(DeleteRangeRequest request, Credentials credentials = default)
     {

@@ -37,10 +37,10 @@ public sealed partial class EtcdNode
 
     internal QuotaCompactor Compactor { get; }
 
-    public EtcdSettings Settings => _running.Settings;
+    internal EtcdSettings Settings => _running.Settings;
 
     /// <summary>The newest published view of the store.</summary>
-    public StoreView View => _running.Views.Current;
+    internal StoreView View => _running.Views.Current;
 
     internal ViewSource Views => _running.Views;
 
@@ -51,7 +51,7 @@ public sealed partial class EtcdNode
     public ImmutableSortedSet<AlarmMember> Alarms => _running.Replicated.Alarms;
 
     /// <summary>The etcd versions of the members and of the cluster.</summary>
-    public ClusterVersions Versions => _running.Replicated.Versions;
+    internal ClusterVersions Versions => _running.Replicated.Versions;
 
     public long AppliedIndex => _running.Replicated.AppliedIndex;
 
@@ -80,14 +80,14 @@ public sealed partial class EtcdNode
     internal AppliedSums Sums => _running.Replicated.Sums;
 
     /// <summary>Operation counters since start.</summary>
-    public ApplyCounters Applied => _running.Replicated.Counters;
+    internal ApplyCounters Applied => _running.Replicated.Counters;
 
     public ValueTask<OpResult> AlarmAsync(AlarmRequest request) => AlarmAsync(request, caller: null);
 
     internal ValueTask<OpResult> AlarmAsync(AlarmRequest request, Caller? caller) => SubmitAsync(request, caller: caller);
 
     /// <summary>Publishes this member's name, client URLs and version through the log.</summary>
-    public async ValueTask<OpResult> PublishAsync(string name, ImmutableArray<string> clientUrls)
+    internal async ValueTask<OpResult> PublishAsync(string name, ImmutableArray<string> clientUrls)
     {
         var request = new MemberAttributesRequest(Settings.Raft.Id, name, clientUrls) { ServerVersion = Settings.ServerVersion };
         var result = await SubmitAsync(request).ConfigureAwait(false);
@@ -134,7 +134,7 @@ public sealed partial class EtcdNode
     internal void DeclineLeadership() => _running.Actors.Raft.Tell(new HealthMessage.Stopping());
 
     /// <summary>Everything replicated at one moment, for an export. Holding it keeps its segments in memory maps.</summary>
-    public ValueTask<CapturedState> CaptureStateAsync()
+    internal ValueTask<CapturedState> CaptureStateAsync()
     {
         var reply = new Pending<CapturedState>();
         _running.Actors.Apply.Tell(new CaptureState(reply));
@@ -142,5 +142,5 @@ public sealed partial class EtcdNode
     }
 
     /// <summary>Takes a checkpoint soon, so that the next start has little to replay.</summary>
-    public void CheckpointNow() => _running.Actors.Apply.Tell(Apply.CheckpointNow.Instance);
+    internal void CheckpointNow() => _running.Actors.Apply.Tell(Apply.CheckpointNow.Instance);
 }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.Serialization;
 
 namespace ActorEtcd.Client;
@@ -14,12 +13,4 @@ public sealed class NodeFailedException(string reason) : Exception(reason)
 
     /// <summary>Whether the cause is corrupt data, which peers may be able to replace.</summary>
     public bool IsCorruption { get; init; }
-
-    /// <summary>The former name of <see cref="IsCorruption"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool IsDamage
-    {
-        get => IsCorruption;
-        init => IsCorruption = value;
-    }
 }

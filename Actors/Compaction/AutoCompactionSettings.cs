@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Compaction;
 
 /// <summary>The retention of automatic compaction. With neither value set, there is no periodic compaction.</summary>
 /// <param name="Period">Keep the revisions of this much time.</param>
 /// <param name="Revisions">Keep this many revisions.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AutoCompactionSettings(TimeSpan? Period, long? Revisions)
+internal sealed record AutoCompactionSettings(TimeSpan? Period, long? Revisions)
 {
     /// <summary>How often a count of revisions is enforced (etcd: <c>revInterval</c>).</summary>
     public static readonly TimeSpan RevisionInterval = TimeSpan.FromMinutes(5);

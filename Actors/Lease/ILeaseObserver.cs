@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Lease;
 
 /// <summary>Receives lease events on the lease actor's thread; must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILeaseObserver
+internal interface ILeaseObserver
 {
     void Granted(long ttlSeconds);
 

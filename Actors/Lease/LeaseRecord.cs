@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Lease;
 
 /// <summary>The replicated state of one lease.</summary>
@@ -8,8 +6,7 @@ namespace ActorEtcd.Lease;
 /// <param name="RemainingTtlSeconds">
 /// The last checkpointed remaining time to live, from which a new leader starts; 0 when there is none, then the granted one counts.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseRecord(LeaseId Id, long TtlSeconds, long RemainingTtlSeconds = 0)
+internal sealed record LeaseRecord(LeaseId Id, long TtlSeconds, long RemainingTtlSeconds = 0)
 {
     /// <summary>The lease does not expire, because the cluster is a standby. It is derived from the standby's state and not stored.</summary>
     internal bool IsFrozen { get; init; }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Lease;
 
 /// <summary>Times and limits of the lease actor.</summary>
@@ -8,8 +6,7 @@ namespace ActorEtcd.Lease;
 /// A new leader extends every lease by this much, because clients could not renew during the election.
 /// </param>
 /// <param name="RequestTimeout">How long a request waits for a leader.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseSettings(MemberId Member, TimeSpan ElectionTimeout, TimeSpan RequestTimeout)
+internal sealed record LeaseSettings(MemberId Member, TimeSpan ElectionTimeout, TimeSpan RequestTimeout)
 {
     public ILeaseObserver Observer { get; init; } = SilentLeaseObserver.Instance;
 

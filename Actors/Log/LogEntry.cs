@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Log;
 
 /// <summary>One entry of the Raft log. Its data is opaque to Raft and immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogEntry(long Index, long Term, EntryKind Kind, ReadOnlyMemory<byte> Data)
+internal sealed record LogEntry(long Index, long Term, EntryKind Kind, ReadOnlyMemory<byte> Data)
 {
     /// <summary>The bytes that an entry takes in addition to its data.</summary>
     public const int OverheadBytes = 32;
@@ -14,8 +11,7 @@ public sealed record LogEntry(long Index, long Term, EntryKind Kind, ReadOnlyMem
 }
 
 /// <summary>What an entry of the Raft log holds; the numbers are written to disk and never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EntryKind
+internal enum EntryKind
 {
     /// <summary>The entry with which a leader opens its term. It changes no state.</summary>
     NoOp = 0,

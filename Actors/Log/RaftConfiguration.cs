@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.Log;
 
@@ -7,8 +6,7 @@ namespace ActorEtcd.Log;
 /// The voters and learners. The configuration changes by one member at a time, so quorums of consecutive configurations intersect.
 /// Invariant: both lists are sorted by id and disjoint.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftConfiguration(ImmutableArray<MemberId> Voters, ImmutableArray<MemberId> Learners)
+internal sealed record RaftConfiguration(ImmutableArray<MemberId> Voters, ImmutableArray<MemberId> Learners)
 {
     public static readonly RaftConfiguration Empty = new([], []);
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.Members;
 
@@ -12,8 +11,7 @@ namespace ActorEtcd.Members;
 /// </param>
 /// <param name="OfMembers">The published versions, including those of removed members.</param>
 /// <param name="DowngradeTarget">The target of a downgrade in progress, or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterVersions(
+internal sealed record ClusterVersions(
     Version? Settled,
     ImmutableSortedDictionary<MemberId, Version> OfMembers,
     Version? DowngradeTarget)

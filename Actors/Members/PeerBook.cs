@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Members;
@@ -8,8 +7,7 @@ namespace ActorEtcd.Members;
 /// The peer URLs of each member. It starts from the list on disk and follows membership changes. It has one writer and can be read from
 /// any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerBook(MemberTable first)
+internal sealed class PeerBook(MemberTable first)
 {
     private Places _places = new(UrlsIn(first), first.Removed);
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.Members;
 
@@ -7,8 +6,7 @@ namespace ActorEtcd.Members;
 /// Which peers are reachable; the state of an absent peer is unknown. Readable from any thread. Used for metrics and logs, never
 /// for decisions about data.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerReachability
+internal sealed class PeerReachability
 {
     private ImmutableDictionary<MemberId, PeerNode> _current = ImmutableDictionary<MemberId, PeerNode>.Empty;
 

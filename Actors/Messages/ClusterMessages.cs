@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.Messages;
 
 /// <summary>Publishes a member's name and client URLs (etcd: <c>ClusterMemberAttrSetRequest</c>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberAttributesRequest(MemberId Member, string Name, ImmutableArray<string> ClientUrls) : RaftCommand
+internal sealed record MemberAttributesRequest(MemberId Member, string Name, ImmutableArray<string> ClientUrls) : RaftCommand
 {
     /// <summary>The etcd version that the member reports, if any.</summary>
     public Version? ServerVersion { get; init; }
@@ -13,5 +11,4 @@ public sealed record MemberAttributesRequest(MemberId Member, string Name, Immut
 
 /// <summary>Starts or cancels a downgrade (etcd: <c>DowngradeInfoSetRequest</c>).</summary>
 /// <param name="Target">The major and minor target version; null cancels the downgrade.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DowngradeRequest(Version? Target) : RaftCommand;
+internal sealed record DowngradeRequest(Version? Target) : RaftCommand;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.Messages;
 
@@ -19,8 +18,7 @@ public sealed record LeaseRevokeRequest(LeaseId Id, long FenceTerm = 0) : RaftCo
 public sealed record LeaseRevokeResult(long Revision) : OpResult(Revision);
 
 /// <summary>Records remaining times to live, so that a new leader neither extends nor cuts them (etcd: <c>LeaseCheckpointRequest</c>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaseCheckpointRequest(ImmutableArray<LeaseCheckpoint> Checkpoints) : RaftCommand
+internal sealed record LeaseCheckpointRequest(ImmutableArray<LeaseCheckpoint> Checkpoints) : RaftCommand
 {
     /// <summary>The proposing leader's term. In an entry of another term the request does nothing; 0 disables the check.</summary>
     internal long FenceTerm { get; init; }
@@ -30,5 +28,4 @@ public sealed record LeaseCheckpointRequest(ImmutableArray<LeaseCheckpoint> Chec
 }
 
 /// <summary>The remaining time to live of one lease, in seconds.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaseCheckpoint(LeaseId Id, long RemainingTtlSeconds);
+internal readonly record struct LeaseCheckpoint(LeaseId Id, long RemainingTtlSeconds);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace ActorEtcd.Messages;
@@ -14,5 +13,4 @@ public abstract record RaftCommand;
 public abstract record OpResult(long Revision);
 
 /// <summary>The result of a command that returns only the revision.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AppliedResult(long Revision) : OpResult(Revision);
+internal sealed record AppliedResult(long Revision) : OpResult(Revision);

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Messages;
 
 /// <summary>
 /// Generates request ids that are unique across members and restarts (etcd: <c>pkg/idutil</c>): two bytes of the member id, the start
 /// time in milliseconds, and a counter that overflows into the time. The rest of the member id offsets both.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RequestIds
+internal sealed class RequestIds
 {
     private const int MemberShift = 48;
     private const int CounterBits = 8;

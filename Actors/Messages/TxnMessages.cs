@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace ActorEtcd.Messages;
@@ -25,8 +24,7 @@ public abstract record RequestOp : RaftCommand;
 /// An operation of unknown kind from a client. It is kept so that validation finds it
 /// in its place and refuses the transaction as etcd does; it never reaches the log.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EmptyOp : RequestOp
+internal sealed record EmptyOp : RequestOp
 {
     public static readonly EmptyOp Instance = new();
 }

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Messages;
 
 /// <summary>A request to the v2 store, as it travels through the log (etcd: <c>etcdserverpb.Request</c>).</summary>
 /// <param name="Method">POST, PUT, DELETE, or SYNC for the leader's clock.</param>
 /// <param name="Path">Absolute and clean, of the store and not of the API.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record V2Request(string Method, string Path) : RaftCommand
+internal sealed record V2Request(string Method, string Path) : RaftCommand
 {
     public const string Post = "POST";
     public const string Put = "PUT";

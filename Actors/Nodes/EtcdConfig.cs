@@ -47,8 +47,7 @@ internal static class EtcdConfig
     /// <inheritdoc cref="Apply(Config, RaftSettings)"/>
     public static RequestSettings Apply(Config config, RequestSettings settings)
     {
-        // "gateway" is the former name of the section.
-        var batcher = Section(config, "gateway").SafeWithFallback(Section(config, "request-batcher"));
+        var batcher = Section(config, "request-batcher");
         var retryInterval = batcher.GetTimeSpan("retry-interval", null);
         return retryInterval > TimeSpan.Zero
             ? settings with

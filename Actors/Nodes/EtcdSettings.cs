@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorEtcd.Alarms;
 using ActorEtcd.Apply;
 using ActorEtcd.Auth;
@@ -17,8 +16,7 @@ using ActorEtcd.Watch;
 namespace ActorEtcd.Nodes;
 
 /// <summary>The settings and dependencies of a node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EtcdSettings
+internal sealed record EtcdSettings
 {
     public required RaftSettings Raft { get; init; }
 

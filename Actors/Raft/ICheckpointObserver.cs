@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorEtcd.Checkpoints;
 
 namespace ActorEtcd.Raft;
@@ -7,8 +6,7 @@ namespace ActorEtcd.Raft;
 /// Receives checkpoint transfer events for metrics, in matching begin and end pairs. Called on the Raft actor's thread; must not block
 /// or throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICheckpointObserver
+internal interface ICheckpointObserver
 {
     /// <summary>The leader has offered its checkpoint to a follower.</summary>
     void SendBegins(MemberId to);

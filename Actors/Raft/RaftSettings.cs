@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorEtcd.Log;
 using ActorEtcd.Raft.Arbiter;
 using ActorEtcd.Raft.Recovery;
@@ -7,8 +6,7 @@ using ActorEtcd.Raft.Recovery;
 namespace ActorEtcd.Raft;
 
 /// <summary>Raft's settings. The HOCON keys are under <c>akka.etcd.raft</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftSettings
+internal sealed record RaftSettings
 {
     public required MemberId Id { get; init; }
 

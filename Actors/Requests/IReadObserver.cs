@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Requests;
 
 /// <summary>
 /// Measures reads, for metrics, by a clock of its own. Called on the thread of each request: must be quick and must not throw.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReadObserver
+internal interface IReadObserver
 {
     /// <summary>A range is about to be read from the store, whatever it waited for before.</summary>
     /// <returns>A timestamp to pass back when the read completes.</returns>

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Requests;
 
 /// <summary>Limits of the request batcher.</summary>
 /// <param name="RequestTimeout">The request timeout. etcd's is 5 s plus two election timeouts.</param>
 /// <param name="ElectionTimeout">Used to recognize timeouts caused by a leader failure.</param>
 /// <param name="RetryInterval">How long a refused proposal or read waits before it is tried again.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RequestSettings(TimeSpan RequestTimeout, TimeSpan ElectionTimeout, TimeSpan RetryInterval)
+internal sealed record RequestSettings(TimeSpan RequestTimeout, TimeSpan ElectionTimeout, TimeSpan RetryInterval)
 {
     /// <summary>Commands and reads that may wait at once; more are refused with "too many requests".</summary>
     public int PendingMax { get; init; } = 50_000;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Store;
 
 /// <summary>Receives the bytes of another member's segment, in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISegmentReceiver
+internal interface ISegmentReceiver
 {
     /// <summary>The bytes received so far, which is the offset to resume at.</summary>
     int Received { get; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace ActorEtcd.Store;
@@ -7,8 +6,7 @@ namespace ActorEtcd.Store;
 /// Thread-safe storage of segments. <see cref="Create"/> and <see cref="Drop"/> do no I/O, so the apply actor may call them. The other
 /// methods may block and need a blocking I/O dispatcher.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISegmentStorage
+internal interface ISegmentStorage
 {
     /// <summary>Whether <see cref="Open"/> has left verifying some segments to <see cref="VerifyNext"/>.</summary>
     internal bool HasUnverified => false;

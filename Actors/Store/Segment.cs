@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 
 namespace ActorEtcd.Store;
 
@@ -7,8 +6,7 @@ namespace ActorEtcd.Store;
 /// An append-only sequence of encoded records in revision order. Only the store's writer appends. Any thread may read up to a length
 /// that a view or manifest has published; those bytes never change, and stay valid while the segment or a slice of it is referenced.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class Segment : MemoryManager<byte>
+internal abstract class Segment : MemoryManager<byte>
 {
     /// <summary>The size of the header, which holds a magic string and the format version.</summary>
     public const int HeaderSize = 16;

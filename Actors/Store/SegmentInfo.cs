@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Store;
 
 /// <summary>
 /// A segment's entry in a manifest. <paramref name="Length"/> includes the header; <paramref name="Crc"/> is the
 /// CRC-32C of that many bytes and is filled in by <see cref="ISegmentStorage.Flush"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SegmentInfo(
+internal sealed record SegmentInfo(
     long Id,
     long MinRevision,
     long MaxRevision,

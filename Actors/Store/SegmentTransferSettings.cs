@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Store;
 
 /// <summary>Settings of segment transfers between members.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SegmentTransferSettings
+internal sealed record SegmentTransferSettings
 {
     /// <summary>Bytes of one message; must fit the largest frame of remoting.</summary>
     public int ChunkBytes { get; init; } = 256 * 1024;

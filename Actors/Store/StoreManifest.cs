@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.Store;
 
@@ -7,8 +6,7 @@ namespace ActorEtcd.Store;
 /// The whole store at one moment: which bytes of which segments, in revision order, make it up. Only the last
 /// segment may still be appended to. Recovery from a manifest and the same log entries gives the same store.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreManifest(
+internal sealed record StoreManifest(
     long Revision, long CompactRevision, ulong HistoryHash, ImmutableArray<SegmentInfo> Segments)
 {
     /// <summary>A store that holds nothing, as etcd starts: revision 1, never compacted.</summary>

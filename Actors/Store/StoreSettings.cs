@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Store;
 
 /// <summary>Sizes of the store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreSettings
+internal sealed record StoreSettings
 {
     /// <summary>Bytes of a segment; a longer record gets a segment of its own.</summary>
     public int SegmentCapacity { get; init; } = 16 * 1024 * 1024;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Collections;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.Store;
@@ -9,8 +8,7 @@ namespace ActorEtcd.Store;
 /// <summary>
 /// An immutable, thread-safe snapshot of the store. Every revision since the compaction stays readable while the view is referenced.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreView
+internal sealed class StoreView
 {
     private readonly ImmutableArray<Segment> _segments;
 
@@ -378,4 +376,4 @@ public sealed class StoreView
 }
 
 /// <summary>Bytes of all segments, and of the records in them that can still be read.</summary>
-public readonly record struct StoreSize(long TotalBytes, long LiveBytes);
+internal readonly record struct StoreSize(long TotalBytes, long LiveBytes);

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.V2;
 
 /// <summary>Receives the events of a v2 watch. Methods are called on the watch hub's thread and must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IV2Watcher
+internal interface IV2Watcher
 {
     /// <summary>Called once the watch is established, before any event.</summary>
     /// <param name="storeIndex">The store index at which the watch started.</param>

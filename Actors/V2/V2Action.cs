@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.V2;
 
 /// <summary>The operation that produced a v2 event (etcd: <c>v2store/event.go</c>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum V2Action
+internal enum V2Action
 {
     Get,
     Create,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.V2;
 
@@ -7,8 +6,7 @@ namespace ActorEtcd.V2;
 /// Success and failure counts of v2 operations (etcd: <c>v2store/stats.go</c>). Thread-safe: every member counts writes as it applies
 /// them, and counts the reads that it serves.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class V2Counters
+internal sealed class V2Counters
 {
     private readonly long[] _counts;
 

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.V2;
 
 /// <summary>An error response of the v2 API (etcd: <c>v2error</c>).</summary>
 /// <param name="Code">One of <see cref="V2ErrorCode"/>.</param>
 /// <param name="Cause">The affected path, or the comparison that failed.</param>
 /// <param name="Index">The store index at the time of the error.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record V2Error(V2ErrorCode Code, string Cause, ulong Index)
+internal sealed record V2Error(V2ErrorCode Code, string Cause, ulong Index)
 {
     /// <summary>etcd's message for the code.</summary>
     public string Message => Code switch

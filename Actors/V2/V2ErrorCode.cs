@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.V2;
 
 /// <summary>The v2 API error codes that this server can return.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum V2ErrorCode
+internal enum V2ErrorCode
 {
     KeyNotFound = 100,
     TestFailed = 101,

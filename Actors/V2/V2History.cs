@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.V2;
 
@@ -7,8 +6,7 @@ namespace ActorEtcd.V2;
 /// An immutable window of recent events, for watches that start at a past index (etcd: <c>v2store/event_history.go</c>). Every index
 /// has exactly one event.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record V2History(ImmutableList<V2Event> Events)
+internal sealed record V2History(ImmutableList<V2Event> Events)
 {
     public const int EventsMax = 1000;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.V2;
@@ -11,8 +10,7 @@ namespace ActorEtcd.V2;
 /// <param name="ExpiresAt">The expiry time in Unix nanoseconds; 0 for no expiry.</param>
 /// <param name="Value">Empty for a directory.</param>
 /// <param name="Children">The children by name, in byte order; null for a key.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record V2Node(
+internal sealed record V2Node(
     string Path,
     ulong CreatedIndex,
     ulong ModifiedIndex,

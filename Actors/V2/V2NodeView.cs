@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace ActorEtcd.V2;
 
 /// <summary>A node's representation in responses and events (etcd: <c>v2store.NodeExtern</c>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record V2NodeView(string Key, string? Value, ulong ModifiedIndex, ulong CreatedIndex)
+internal sealed record V2NodeView(string Key, string? Value, ulong ModifiedIndex, ulong CreatedIndex)
 {
     public bool IsDirectory { get; init; }
 

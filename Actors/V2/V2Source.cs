@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.V2;
 
 /// <summary>
 /// Gives any thread lock-free access to the applied v2 store. The apply actor sets the state and counters, the watch hub the watch
 /// statistics, and the clock actor the time of the last leader change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class V2Source(V2State state, V2Counters counters)
+internal sealed class V2Source(V2State state, V2Counters counters)
 {
     private volatile V2State _state = state;
     private volatile V2Counters _counters = counters;

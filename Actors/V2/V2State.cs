@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.V2;
@@ -9,8 +8,7 @@ namespace ActorEtcd.V2;
 /// <param name="Index">The index of the last change.</param>
 /// <param name="History">The newest events.</param>
 /// <param name="Expiries">All nodes with a time to live.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record V2State(V2Node Root, ulong Index, V2History History, ImmutableSortedSet<V2Expiry> Expiries)
+internal sealed record V2State(V2Node Root, ulong Index, V2History History, ImmutableSortedSet<V2Expiry> Expiries)
 {
     /// <summary>The state of a new cluster.</summary>
     public static readonly V2State Initial = new(

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using ActorEtcd.Messages;
 
@@ -10,8 +9,7 @@ namespace ActorEtcd.V2;
 /// A hash of paths and values for consistency checks between members. It excludes internal nodes, which may differ between versions;
 /// indexes, which those nodes affect; and expiry times, since a mismatch shows up later as a missing node.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct V2Sum(long Bytes, ulong Digest)
+internal readonly record struct V2Sum(long Bytes, ulong Digest)
 {
     /// <summary>The approximate per-node overhead in memory and in a checkpoint, excluding path and value.</summary>
     public const int NodeBytes = 128;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using ActorEtcd.Dispatch;
 
 namespace ActorEtcd.V2;
@@ -16,8 +15,7 @@ internal sealed record V2Replaced(V2State State) : INodeMessage;
 /// <param name="IsStream">Whether the watch stays open after the first event.</param>
 /// <param name="Since">The start index; 0 for future events only.</param>
 /// <param name="Watcher">Receives the events.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record V2Watch(string Path, bool IsRecursive, bool IsStream, ulong Since, IV2Watcher Watcher) : IAwaitedRequest
+internal sealed record V2Watch(string Path, bool IsRecursive, bool IsStream, ulong Since, IV2Watcher Watcher) : IAwaitedRequest
 {
     public void Fail(EtcdError error) => Watcher.Ended();
 }

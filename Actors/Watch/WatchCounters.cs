@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Watch;
 
 /// <summary>Counts watchers of one node, readable from any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WatchCounters
+internal sealed class WatchCounters
 {
     private long _slow;
 

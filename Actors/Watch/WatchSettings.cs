@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace ActorEtcd.Watch;
 
 /// <summary>Limits of the watch actors.</summary>
 /// <param name="ProgressNotifyInterval">The interval between progress notifications for idle watchers that request them.</param>
 /// <param name="FragmentBytes">The response size above which responses are fragmented, for watchers that allow it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WatchSettings(TimeSpan ProgressNotifyInterval, int FragmentBytes)
+internal sealed record WatchSettings(TimeSpan ProgressNotifyInterval, int FragmentBytes)
 {
     /// <summary>The size of the <see cref="EventCache"/>.</summary>
     internal long CacheBytes { get; init; } = 4 << 20;

@@ -15,10 +15,6 @@
   <assembly fullname="Google.Protobuf">
     <type fullname="Google.Protobuf.IMessage" />
   </assembly>
-  <!-- For NodePathAlias. -->
-  <assembly fullname="System.Collections.Immutable">
-    <type fullname="System.Collections.Immutable.ImmutableDictionary`2" />
-  </assembly>
   <!-- ActorSystem.Create looks for an app.config. -->
   <assembly fullname="System.Configuration.ConfigurationManager" preserve="all" />
 </linker>

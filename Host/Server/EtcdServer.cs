@@ -78,7 +78,8 @@ public sealed class EtcdServer : IAsyncDisposable
     /// Starts a server that owns its process, and exits it if the write-ahead log fails. It accepts requests when the task completes,
     /// and serves them once the cluster has a leader.
     /// </summary>
-    public static Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit) => StartAsync(options, log, exit, ownsProcess: true);
+    internal static Task<EtcdServer> StartAsync(ServerOptions options, LogWriter log, ServerExit exit)
+        => StartAsync(options, log, exit, ownsProcess: true);
 
     /// <summary>Transfers leadership to another member, closes the client listeners and uploads what a continuous backup lacks.</summary>
     public Task StopAsync()

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Persistence.Platform;
 using ActorEtcd.Raft;
@@ -22,10 +21,6 @@ public sealed partial class EtcdCluster : IAsyncDisposable
 {
     /// <summary>The timeout for starting the cluster, electing a leader, restarting a member and changing the membership.</summary>
     public static readonly TimeSpan OperationTimeout = TimeSpan.FromMinutes(2);
-
-    /// <summary>The former name of <see cref="OperationTimeout"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static readonly TimeSpan Patience = OperationTimeout;
 
     private const string Token = "test";
 

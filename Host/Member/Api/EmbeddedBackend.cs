@@ -29,7 +29,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     private TaskCompletionSource<EtcdNode> _node = NewNode();
     private TaskCompletionSource<EtcdNode> _next = NewNode();
     private TaskCompletionSource<string> _nextFailure = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private IEmbeddedNode? _embedded;
+    private EmbeddedNode? _embedded;
 
     /// <summary>The most recent node that served; it may have stopped since.</summary>
     private EtcdNode? _served;
@@ -55,7 +55,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
         { IsFaulted: true, Exception: var failure } => new EtcdHealth(IsHealthy: false, failure.InnerException!.Message),
         _ when _terminated.IsCancellationRequested => EtcdHealth.Terminated,
         { IsCompletedSuccessfully: true, Result: var node } => EtcdHealth.Of(node),
-        _ => new EtcdHealth(IsHealthy: false, (_embedded as EmbeddedNode)?.PairWait ?? "the node is starting"),
+        _ => new EtcdHealth(IsHealthy: false, _embedded?.PairWait ?? "the node is starting"),
     };
 
     public long KnownRevision => Volatile.Read(ref _served)?.View.Revision ?? 0;
@@ -63,7 +63,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     /// <summary>Whether the node is this member, and has failed because the cluster removed it.</summary>
     public bool WasRemovedAs(MemberId id) => Volatile.Read(ref _served)?.Settings.Raft.Id == id && Node.Exception?.InnerException?.Message == EmbeddedNode.Removed;
 
-    public void Start(IEmbeddedNode node)
+    public void Start(EmbeddedNode node)
     {
         _embedded = node;
         node.Start(Fail);
@@ -72,7 +72,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public async Task RestartAsync()
     {
         var embedded = _embedded ?? throw new InvalidOperationException("the actor system has no embedded node: akka.etcd.data-directory is not set");
-        await embedded.RestartAsync().ConfigureAwait(false);
+        embedded.Restart();
         await Node.ConfigureAwait(false);
     }
 
@@ -256,7 +256,8 @@ internal sealed class EmbeddedBackend : IEtcdBackend
 
     public async Task<ImmutableArray<ActorEtcd.Members.Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken)
     {
-        if (!EmbeddedSettings.HasTransport(_system.Settings.Config))
+        // A server in the process has no embedded node, and always listens for peers.
+        if (_embedded is not null && !EmbeddedSettings.HasTransport(_system.Settings.Config))
         {
             // The new member could never connect, and a voter would take the quorum with it.
             throw new InvalidOperationException(

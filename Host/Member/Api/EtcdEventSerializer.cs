@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.Serialization;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Compatibility;
@@ -13,8 +12,7 @@ namespace ActorEtcd.Client;
 /// Serializes watch events for remote subscribers, with Hyperion. It accepts only the two types below, so a sender cannot name another.
 /// Readers skip unknown fields.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer(system)
+internal sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     private const string Feature = "sending watch events to remote actors";
 
@@ -38,7 +36,7 @@ public sealed class EtcdEventSerializer(ExtendedActorSystem system) : Serializer
         };
         using var stream = new MemoryStream();
         Closed.Serializer.Serialize(form, stream);
-        return FormerAssemblyName.Write(stream.ToArray(), types: form.Entry is null ? 1 : 2);
+        return stream.ToArray();
     }
 
     public override object FromBinary(byte[] bytes, Type type)

@@ -19,8 +19,11 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
 {
     private const string ExtensionsKey = "akka.extensions";
 
+    static EtcdExtension() => AppDomain.CurrentDomain.AssemblyResolve += FormerAssemblyName.Resolve;
+
     public override Etcd CreateExtension(ExtendedActorSystem system)
     {
+        RemovedKeys.Refuse(system.Settings.Config);
         ClusteringExtension.Check(system);
         IgnoredOptions.Check(system);
         var config = EmbeddedSettings.SectionOf(system.Settings.Config);
@@ -35,9 +38,7 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
         {
             AddDefaults(system, isEmbedded: true);
             var backend = etcd.Embed();
-            backend.Start(EmbeddedSettings.CustomClass(config, "embedded-class", typeof(EmbeddedNode).FullName!) is { } name
-                ? CustomNode(system, name)
-                : new EmbeddedNode(system, backend.Expect, backend.Serve));
+            backend.Start(new EmbeddedNode(system, backend.Expect, backend.Serve));
         }
         else if (IsListed(system.Settings.Config))
         {
@@ -56,10 +57,4 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
     // A server creates the extension without either setting, and hosts the node itself.
     private static bool IsListed(Config config)
         => config.GetStringList(ExtensionsKey, []).Any(static name => name.Split(',')[0].Trim() == typeof(EtcdExtension).FullName);
-
-    private static IEmbeddedNode CustomNode(ExtendedActorSystem system, string name)
-    {
-        var type = Type.GetType(name) ?? throw new ConfigurationException($"akka.etcd.embedded-class: class {name} not found; remove the key");
-        return (IEmbeddedNode)Activator.CreateInstance(type, system)!;
-    }
 }

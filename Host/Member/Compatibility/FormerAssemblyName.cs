@@ -1,27 +1,28 @@
-using System.Text;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+#pragma warning disable RS0016 // The API of these types is listed with ActorEtcd.Core.
+[assembly: TypeForwardedTo(typeof(ActorEtcd.Bytes))]
+[assembly: TypeForwardedTo(typeof(ActorEtcd.EtcdError))]
+[assembly: TypeForwardedTo(typeof(ActorEtcd.LeaseId))]
+[assembly: TypeForwardedTo(typeof(ActorEtcd.MemberId))]
+#pragma warning restore RS0016
 
 namespace ActorEtcd.Host.Member.Compatibility;
 
-/// <summary>Hyperion writes assembly names, and release 0.1.0 accepts watch events only under its own.</summary>
+/// <summary>
+/// Serializers store assembly names. Watch events have the former one up to release 0.8.0, and so do the API's values
+/// in the events that an application stored with 0.1.0.
+/// </summary>
 internal static class FormerAssemblyName
 {
-    /// <summary>Has the length of <see cref="Former"/>, so one can overwrite the other.</summary>
     public const string Own = "ActorEtcd.Member";
 
     private const string Former = "ActorEtcd.Actors";
 
-    private static readonly byte[] OwnBytes = Encoding.ASCII.GetBytes(Own);
-
     public static string Read(string typeName) => typeName.Replace(Former, Own, StringComparison.Ordinal);
 
-    // Hyperion names each type once, and both names precede the first key or value, so user data is never changed.
-    public static byte[] Write(byte[] bytes, int types)
-    {
-        for (var i = 0; i < types; i++)
-        {
-            Encoding.ASCII.GetBytes(Former, bytes.AsSpan(bytes.AsSpan().IndexOf(OwnBytes)));
-        }
-
-        return bytes;
-    }
+    /// <summary>A handler of <see cref="AppDomain.AssemblyResolve"/>, for the application's own serializers.</summary>
+    public static Assembly? Resolve(object? sender, ResolveEventArgs wanted)
+        => new AssemblyName(wanted.Name).Name == Former ? typeof(FormerAssemblyName).Assembly : null;
 }

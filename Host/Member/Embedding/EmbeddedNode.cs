@@ -1,6 +1,5 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Backup;
-using ActorEtcd.Host.Member.Compatibility;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Runtime;
@@ -14,7 +13,7 @@ using Akka.Event;
 namespace ActorEtcd.Persistence.Embedding;
 
 /// <summary>Hosts a member for an application, for as long as the application's actor system runs. It never exits the process.</summary>
-internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, Action<EtcdNode> serving) : IEmbeddedNode, IMemberHost
+internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, Action<EtcdNode> serving) : IMemberHost
 {
     public const string Removed = "this member was removed from the cluster; its data directory must not be used again";
 
@@ -26,6 +25,8 @@ internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, 
     /// <inheritdoc cref="EtcdNode.PairWait"/>
     public string? PairWait => _member?.Runtime.Node?.PairWait;
 
+    /// <summary>Starts the node in the background.</summary>
+    /// <param name="failed">Called on any thread if the node fails to start or stops.</param>
     public void Start(Action<NodeFailedException> failed)
     {
         _failed = failed;
@@ -41,16 +42,15 @@ internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, 
         }
 
         StopWithApplication(_member);
-        NodePathAlias.Add(system, _member.System);
         DowningReport.Log(system);
         _member.Runtime.Run(_member.System, this);
     }
 
-    public Task RestartAsync()
+    /// <summary>Stops the node if necessary, and starts it again in the background.</summary>
+    public void Restart()
     {
         var member = _member ?? throw new InvalidOperationException("the node has never started; correct the cause, then restart the application");
         member.Runtime.Restart();
-        return Task.CompletedTask;
     }
 
     public IClientSurface? CreateClientSurface(MemberBackup backup, MemberStandby standby)

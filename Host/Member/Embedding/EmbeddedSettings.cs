@@ -4,7 +4,6 @@ using ActorEtcd.Alarms;
 using ActorEtcd.Compaction;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Config;
-using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Backup;
 using ActorEtcd.Host.Member.Lifecycle;
@@ -20,17 +19,12 @@ namespace ActorEtcd.Host.Member.Embedding;
 /// <summary>Fills <see cref="MemberSettings"/> from <c>akka.etcd</c>; <c>hocon/reference.conf</c> explains each key.</summary>
 internal static class EmbeddedSettings
 {
-    private const string OwnTransport = "akka.remote.etcd";
-    private const string TransportsKey = "akka.remote.enabled-transports";
-
-    /// <summary>The section with its defaults, which remoting needs before the extension has added them to the system.</summary>
+    /// <summary>The section with its defaults, also before the extension has added them to the system.</summary>
     public static Akka.Configuration.Config SectionOf(Akka.Configuration.Config config) => config.GetConfig("akka.etcd").SafeWithFallback(EtcdConfig.Default().GetConfig("akka.etcd"));
 
     /// <exception cref="ConfigurationException">A value is invalid; the message names the key.</exception>
     public static MemberSettings Read(Akka.Configuration.Config etcd)
     {
-        // The peer transport gets here before the extension, and would create the data directory.
-        _ = RemoteSettings.Read(etcd);
         var values = ValuesOf(etcd);
         if (values.Get(SettingTable.ElectionTimeout).Ticks / 5 < values.Get(SettingTable.HeartbeatInterval).Ticks)
         {
@@ -64,23 +58,16 @@ internal static class EmbeddedSettings
     public static string? PluginClassOf(Akka.Configuration.Config etcd)
         => TextOrNull(etcd, "client-urls") is null && etcd.GetConfig("security").IsNullOrEmpty() && etcd.GetConfig("server").IsNullOrEmpty()
             ? null
-            : CustomClass(etcd, "client-doors-class", "ActorEtcd.Host.Embedding.ClientDoors")
-                ?? CustomClass(etcd, "security-class", "ActorEtcd.Host.Embedding.NodeSecurity")
-                ?? etcd.GetString("server-plugin-class");
+            : etcd.GetString("server-plugin-class");
 
-    /// <summary>The class that a key of release 0.1.0 names; null if it is unset or has that release's default.</summary>
-    public static string? CustomClass(Akka.Configuration.Config etcd, string key, string formerDefault)
-        => TextOrNull(etcd, key) is { } name && name.Split(',')[0].Trim() != formerDefault ? name : null;
-
-    /// <summary>Whether the node listens for peers. Until release 0.2.0, HOCON said so by listing the transport in the application's remoting.</summary>
+    /// <summary>Whether the node listens for peers.</summary>
     public static bool HasTransport(Akka.Configuration.Config config)
     {
         var etcd = SectionOf(config);
         return Parts(Text(etcd, "initial-cluster")).DistinctBy(static member => member.Split('=')[0]).Count() > 1
             || TextOrNull(etcd, "listen-peer-urls") is not null
             || IsJoining(etcd)
-            || Switch(etcd, "listen-for-peers")
-            || config.GetStringList(TransportsKey, []).Contains(OwnTransport);
+            || Switch(etcd, "listen-for-peers");
     }
 
     public static TimeSpan Interval(Akka.Configuration.Config etcd, string key)

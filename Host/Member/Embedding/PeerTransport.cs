@@ -1,6 +1,4 @@
 using ActorEtcd.Host.Member.Transport;
-using ActorEtcd.Members;
-using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -12,14 +10,9 @@ internal sealed class PeerTransport(ActorSystem system, Config config)
     : PeerTransportBase(system, config.WithFallback(PersistenceConfig.Default().GetConfig("akka.remote.etcd")), SetupOf(system))
 {
     private static PeerTransportSetup SetupOf(ActorSystem system)
-    {
-        if (system.Settings.Setup.Get<PeerTransportSetup>() is { HasValue: true } given)
-        {
-            return given.Value;
-        }
-
-        // HOCON written for release 0.2.0 lists the transport in the application's system. There it has an address, but no connections.
-        var start = EmbeddedMember.Get(system).Runtime.Start;
-        return new PeerTransportSetup { Self = start.Self, ClusterId = start.ClusterId, Peers = new PeerBook(MemberTable.Of(start.ClusterId, [])), Listen = [] };
-    }
+        => system.Settings.Setup.Get<PeerTransportSetup>() is { HasValue: true } given
+            ? given.Value
+            : throw new ConfigurationException(
+                "remove akka.remote.etcd from akka.remote.enabled-transports, because a node has its own remoting; "
+                + "to listen for peers, set akka.etcd.initial-cluster or akka.etcd.listen-for-peers");
 }

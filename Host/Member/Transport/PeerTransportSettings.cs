@@ -9,8 +9,8 @@ internal sealed record PeerTransportSettings(long FrameBytesMax, long WaitingByt
         config.GetByteSize("frame-bytes-max") ?? throw Missing("frame-bytes-max"),
         MemoryPlan.PeerQueue.Fit(
             config.GetByteSize("waiting-bytes-max") ?? throw Missing("waiting-bytes-max"), HeapLimit.Bytes),
-        config.GetTimeSpan(config.HasPath("greet-within") ? "greet-within" : "handshake-timeout", allowInfinite: false),
-        config.GetInt(config.HasPath("greetings-max") ? "greetings-max" : "handshakes-max"),
+        config.GetTimeSpan("handshake-timeout", allowInfinite: false),
+        config.GetInt("handshakes-max"),
         config.GetByteSize("bytes-per-second-max") ?? throw Missing("bytes-per-second-max"));
 
     private static ConfigurationException Missing(string key) => new($"akka.remote.etcd.{key} is missing");

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -10,8 +9,7 @@ namespace ActorEtcd.Host.Config;
 /// A URL as etcd's flags take it: scheme, host and port, and nothing more (etcd: <c>types.NewURLs</c>). That of a Unix socket
 /// has the socket's path for a host.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EtcdUrl(string Scheme, string Host, int Port)
+internal sealed record EtcdUrl(string Scheme, string Host, int Port)
 {
     public bool IsTls => Scheme is "https" or "unixs";
 

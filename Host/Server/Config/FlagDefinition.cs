@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Member.Runtime;
 
@@ -10,8 +9,7 @@ namespace ActorEtcd.Host.Config;
 /// <param name="Default">The value when neither flag nor environment gives one, as text.</param>
 /// <param name="Section">The section of the help text.</param>
 /// <param name="Help">One sentence for the help text.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FlagDefinition(string Name, FlagKind Kind, string Default, string Section, string Help) : IFlag
+internal sealed record FlagDefinition(string Name, FlagKind Kind, string Default, string Section, string Help) : IFlag
 {
     /// <summary>Why the flag has no effect here; null if it has.</summary>
     public string? Notice { get; init; }

@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>What a flag's value is; checked as soon as it is read.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FlagKind
+internal enum FlagKind
 {
     Text,
 

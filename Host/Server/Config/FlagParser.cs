@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Server.Config;
 
@@ -10,8 +9,7 @@ namespace ActorEtcd.Host.Config;
 /// switches, the last one wins; then <c>ETCD_*</c> variables for what the command line left open. A configuration file,
 /// named by flag or variable, replaces both.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FlagParser
+internal static class FlagParser
 {
     private const string ConfigFileFlag = "config-file";
     private const string VersionFlag = "compat-version";

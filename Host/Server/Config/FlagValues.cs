@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Server.Config;
 
@@ -6,8 +5,7 @@ using ActorEtcd.Host.Server.Config;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>The values of all flags after command line and environment were read.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FlagValues
+internal sealed class FlagValues
 {
     private readonly IReadOnlyDictionary<string, FlagDefinition> _definitions;
     private readonly Dictionary<string, string> _given;

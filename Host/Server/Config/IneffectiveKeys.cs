@@ -68,7 +68,6 @@ internal static class IneffectiveKeys
             ["akka", "etcd", "dispatcher" or "consensus-dispatcher" or "blocking-io-dispatcher", ..] => null,
             ["akka", "etcd", "raft", "catch-up-entries"] => FlagFor(key[2..]),
             ["akka", "etcd", "raft" or "request-batcher" or "apply" or "store", ..] => UnlessKnown(key),
-            ["akka", "etcd", "gateway", var name] => UnlessKnown("akka.etcd.request-batcher", name),
             ["akka", "etcd", "security" or "server", .. var name] => FlagFor(name) ?? Unknown,
             ["akka", "etcd", .. var name] => FlagFor(name) ?? UnlessKnown(key) ?? "only embedded nodes read it.",
             ["akka", "remote", "etcd", ..] => UnlessKnown(key),

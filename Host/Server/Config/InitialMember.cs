@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>One member of <c>--initial-cluster</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InitialMember(string Name, ImmutableArray<EtcdUrl> PeerUrls)
+internal sealed record InitialMember(string Name, ImmutableArray<EtcdUrl> PeerUrls)
 {
     /// <summary>Parses <c>name=url,name=url</c>; a name may come several times, once for each of its URLs.</summary>
     /// <exception cref="ConfigException">The text is not of that form.</exception>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
@@ -11,8 +9,7 @@ namespace ActorEtcd.Host.Config;
 /// <param name="DialTimeout">The timeout for connecting to a member; 0 for none.</param>
 /// <param name="WriteTimeout">The timeout for a write to a member; 0 for none.</param>
 /// <param name="ReadTimeout">The timeout for a read from a member; 0 for none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProxyOptions(
+internal sealed record ProxyOptions(
     bool IsOn,
     bool IsReadOnly,
     TimeSpan FailureWait,

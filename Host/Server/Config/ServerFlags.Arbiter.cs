@@ -4,7 +4,7 @@ using ActorEtcd.Host.Member.Runtime;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Flags of a pair with an arbiter.</summary>
-public static partial class ServerFlags
+internal static partial class ServerFlags
 {
     private static IEnumerable<FlagDefinition> Arbiter()
     {

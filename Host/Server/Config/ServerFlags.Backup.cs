@@ -4,7 +4,7 @@ using ActorEtcd.Host.Member.Runtime;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Flags of continuous backup.</summary>
-public static partial class ServerFlags
+internal static partial class ServerFlags
 {
     private static IEnumerable<FlagDefinition> Backup()
     {

@@ -6,7 +6,7 @@ using ActorEtcd.Host.Server.Observability.Logging;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Flags of logs, profiles, traces and features.</summary>
-public static partial class ServerFlags
+internal static partial class ServerFlags
 {
     private const string Slices = "compaction uses its own batching.";
 

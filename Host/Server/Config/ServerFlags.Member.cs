@@ -5,7 +5,7 @@ using ActorEtcd.Host.Server.Config;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Flags of one member, of how it finds the others, and of the proxy that it may be instead.</summary>
-public static partial class ServerFlags
+internal static partial class ServerFlags
 {
     private static IEnumerable<FlagDefinition> Member()
     {

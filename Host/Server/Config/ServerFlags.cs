@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using ActorEtcd.Host.Server.Config;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Config;
 
 /// <summary>The flags of the server, with etcd's names and defaults: those of 3.4 to 3.7, and older ones that guides show.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class ServerFlags
+internal static partial class ServerFlags
 {
     private const string Bbolt = "the store is not bbolt.";
 

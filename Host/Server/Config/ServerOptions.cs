@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Net;
 using ActorEtcd.Auth;
 using ActorEtcd.Host.Client.Tls;
@@ -17,8 +16,7 @@ using ActorEtcd.Host.Server.Observability.Telemetry;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>The server's configuration, checked.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ServerOptions
+internal sealed record ServerOptions
 {
     public required string Name { get; init; }
 

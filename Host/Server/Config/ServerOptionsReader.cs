@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Host.Logging;
@@ -13,8 +12,7 @@ using ActorEtcd.Persistence.Files;
 namespace ActorEtcd.Host.Config;
 
 /// <summary>Builds validated options from flag values, with etcd's rules (<c>embed/config.go</c>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ServerOptionsReader
+internal static class ServerOptionsReader
 {
     // The default, used when the flag is 0.
     private static readonly TimeSpan WarningRequestDefault = TimeSpan.FromMilliseconds(300);

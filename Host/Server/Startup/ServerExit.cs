@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Server;
 
 /// <summary>Requests the server's exit with a code. The first request wins.</summary>
 #pragma warning disable CA1001 // A source without a timer holds nothing to be freed, and the server may end at any later moment.
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ServerExit
+internal sealed class ServerExit
 #pragma warning restore CA1001
 {
     private readonly TaskCompletionSource<int> _code = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -7,14 +7,6 @@ namespace ActorEtcd.Host.Tools.Init;
 /// <summary>What <c>init</c> prints after a renewal, a revocation and each phase of a rotation.</summary>
 internal sealed class CertificateSteps(TrustDomain domain)
 {
-    public const string OldReleaseNote = """
-
-
-        A member or proxy that runs release 0.4.0 learns nothing from others, and refuses only the certificates that
-        this folder records. Until you upgrade it, only a rotation is certain. Before you roll a host back to that
-        release, repeat any copy that it has missed.
-        """;
-
     private string Clients => string.Join('\n', domain.ClientFolders.Select(static folder => $"   - {folder}"));
 
     public string AfterRenewal(string[] files) => $"""
@@ -36,7 +28,7 @@ internal sealed class CertificateSteps(TrustDomain domain)
         var restart = RestartStep("Restart the members, to close open connections and read a first list.");
         var steps = Numbered(newKeys, ListsStep(domain.Members), restart, ProxyStep(), Aftermath(holder, cluster));
         return $"Revoked all certificates of {holder}, of which this folder records {count}. "
-            + $"They work until you have done this:\n\n{steps}{OldReleaseNote}";
+            + $"They work until you have done this:\n\n{steps}";
     }
 
     public static string ListsStep(IEnumerable<MemberFolder> members, string guard = "") => $"""

@@ -16,26 +16,7 @@ internal static class HostCommands
 
     private const string Statements = "revocations";
     private const string Install = "actor-etcd init install";
-
-    // Without a command, ssh would start a shell and report success.
-    private const string InstallByScript = "\"$(actor-etcd init script || echo false)\"";
     private const string Then = " &&\n    ";
-
-    /// <summary>Adapts the steps to hosts that lack <c>init install</c>, or says how to.</summary>
-    public static string ForHosts(string steps, bool areOld)
-    {
-        if (areOld)
-        {
-            return steps.Replace(Install, InstallByScript, StringComparison.Ordinal);
-        }
-
-        return !steps.Contains(Install, StringComparison.Ordinal) ? steps : $"""
-            A host with release 0.5.0 or older asks for --out and copies nothing. For such a host, replace
-            '{Install}' below with {InstallByScript}, as --old-hosts does.
-
-            {steps}
-            """;
-    }
 
     /// <summary>A host that is down does not hold up the others.</summary>
     public static string CopyKeys(IEnumerable<MemberFolder> members)

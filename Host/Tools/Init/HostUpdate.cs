@@ -6,10 +6,7 @@ using ActorEtcd.Host.Config;
 
 namespace ActorEtcd.Host.Tools.Init;
 
-/// <summary>
-/// Files of a member's folder on their way to its running host. They travel as a tar archive, so that
-/// <c>install.sh</c> can unpack them on a host whose release lacks <c>init install</c>.
-/// </summary>
+/// <summary>Files of a member's folder on their way to its running host. They travel as a tar archive.</summary>
 /// <param name="Lists">The file that each setting of a revocation list must name.</param>
 /// <param name="Member">The name in the folder's settings; empty if they have none.</param>
 internal sealed record HostUpdate(Dictionary<string, byte[]> Files, Dictionary<string, string> Lists, string Member)

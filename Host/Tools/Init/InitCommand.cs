@@ -49,7 +49,6 @@ internal static class InitCommand
         new("out", FlagKind.Text, "", "Init", "The cluster's folder."),
         new("days", FlagKind.Number, "365", "Init", "How long certificates are valid. The CAs last ten years."),
         new("password-login", FlagKind.Switch, "false", "Init", "For a client of the JSON API or the gRPC proxy."),
-        new("old-hosts", FlagKind.Switch, "false", "Init", "Print commands that also suit hosts with 0.5.0 or older."),
         .. PlannedArbiter.Flags,
         new("help", FlagKind.Switch, "false", "Init", "Show this text."),
         new("h", FlagKind.Switch, "false", "Init", "Show this text."),
@@ -138,7 +137,6 @@ internal static class InitCommand
             (["rotate"] or ["rotate", _], 0) => tasks.Rotate(words.ElementAtOrDefault(1)),
             _ => throw new ConfigException($"give either --member flags or one of these commands.\n\n{Usage}"),
         };
-        steps = HostCommands.ForHosts(steps, areOld: flags.Switch("old-hosts"));
         var revokesMachine = words is ["replace", _] or ["revoke", "member", _];
         return arbiter?.AddTo(root, steps) ?? steps + (revokesMachine ? PlannedArbiter.NoteOnLeak(root) : "");
 

@@ -86,7 +86,7 @@ internal sealed class NextSteps(string root)
             // While the new member is a learner, no voter may be safe to stop, and the step would only time out.
             steps.RestartStep("If the old machine's keys may have leaked, restart the members.", guard: IfPromoted),
             steps.ProxyStep(),
-        ]) + CertificateSteps.OldReleaseNote;
+        ]);
     }
 
     public string AfterProxy(PlannedMember proxy, string endpoints) => $"""

@@ -13,8 +13,6 @@ internal static class TransferCommands
               install also takes --config-dir (/etc/etcd), and the --user (etcd) whose group may read the files.
           actor-etcd init pack DIR/MEMBER HOST all
               Write the whole folder as a tar archive, for a new host.
-          actor-etcd init script
-              Print a shell script that stands in for 'init install' on a host with release 0.5.0 or older.
         """;
 
     private static readonly FlagDefinition[] InstallFlags =
@@ -27,7 +25,6 @@ internal static class TransferCommands
     [
         new("pack", "Write a member's files to a pipe.", run: null),
         new("install", "Update a host.", run: null, [.. InstallFlags.Select(CtlFlag.Of)]),
-        new("script", "Print 'init install' as a script for older hosts.", run: null),
     ];
 
     public static void Run(string[] arguments)
@@ -40,18 +37,9 @@ internal static class TransferCommands
             case ["install", .. var rest] when Console.IsInputRedirected:
                 Install(rest);
                 break;
-            case ["script"]:
-                Console.Write(Script());
-                break;
             default:
                 throw Misuse();
         }
-    }
-
-    public static string Script()
-    {
-        using var text = new StreamReader(typeof(TransferCommands).Assembly.GetManifestResourceStream("install.sh")!);
-        return text.ReadToEnd().ReplaceLineEndings("\n");
     }
 
     private static ConfigException Misuse()

@@ -67,6 +67,6 @@ public sealed partial class ModulesSpec
     [GeneratedRegex(@"^\| (?:`([\w/]+)`,? )+\|", RegexOptions.Multiline)]
     private static partial Regex Row();
 
-    [GeneratedRegex("^Host/(Samples/|Member/Facades/|[^/]+$)")]
+    [GeneratedRegex("^Host/(Samples/|[^/]+$)")]
     private static partial Regex OutsideLayers();
 }

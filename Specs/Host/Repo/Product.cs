@@ -5,7 +5,7 @@ namespace ActorEtcd.Specs.Host.Repo;
 /// <summary>The libraries that are shipped.</summary>
 internal static class Product
 {
-    /// <summary>The assemblies in the library packages, without the facades.</summary>
+    /// <summary>The assemblies in the library packages.</summary>
     public static Assembly[] Packaged { get; } =
     [
         .. "Core Storage Member Client Server Backup TestKit DistributedLock ServiceDiscovery".Split()

@@ -65,7 +65,7 @@ public sealed class PeerTlsSpec : IAsyncLifetime, IDisposable
     {
         _authority.Issue("one");
         _authority.Issue("two");
-        var two = Start(_two, "two", "akka.remote.etcd { greet-within = 500ms, greetings-max = 4 }");
+        var two = Start(_two, "two", "akka.remote.etcd { handshake-timeout = 500ms, handshakes-max = 4 }");
         for (var call = 0; call < 8; call++)
         {
             using var stranger = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -36,10 +36,10 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         string[] files = [.. Libraries.SelectMany(feed.FilesOf).Where(static file => file.StartsWith("lib/", StringComparison.Ordinal))];
         Assert.Equal(
             [
-                "ActorEtcd.Actors.dll", "ActorEtcd.Backup.dll", "ActorEtcd.Backup.xml",
+                "ActorEtcd.Backup.dll", "ActorEtcd.Backup.xml",
                 "ActorEtcd.Client.dll", "ActorEtcd.Client.xml", "ActorEtcd.Core.dll", "ActorEtcd.Core.xml",
                 "ActorEtcd.DistributedLock.dll", "ActorEtcd.DistributedLock.xml",
-                "ActorEtcd.Member.dll", "ActorEtcd.Member.xml", "ActorEtcd.Persistence.dll", "ActorEtcd.Server.dll", "ActorEtcd.Server.xml",
+                "ActorEtcd.Member.dll", "ActorEtcd.Member.xml", "ActorEtcd.Server.dll", "ActorEtcd.Server.xml",
                 "ActorEtcd.ServiceDiscovery.dll", "ActorEtcd.ServiceDiscovery.xml",
                 "ActorEtcd.Storage.dll", "ActorEtcd.Storage.xml", "ActorEtcd.TestKit.dll", "ActorEtcd.TestKit.xml",
             ],

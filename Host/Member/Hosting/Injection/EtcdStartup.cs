@@ -18,9 +18,6 @@ namespace ActorEtcd.Host.Member.Hosting.Injection;
 /// <summary>When the host starts, checks the settings and loads the configuration from the store.</summary>
 internal static class EtcdStartup
 {
-    /// <summary>Keys of release 0.1.0 that are still accepted.</summary>
-    private static readonly string[] FormerKeys = ["client-doors-class", "embedded-class", "security-class"];
-
     public static AkkaConfigurationBuilder WithEtcdStartup(this AkkaConfigurationBuilder builder) => builder.StartActors(StartAsync);
 
     public static void Check(ActorSystem system)
@@ -54,7 +51,7 @@ internal static class EtcdStartup
         var known = EtcdConfig.Default().GetConfig(section);
         foreach (var (key, value) in config.GetConfig(section).AsEnumerable())
         {
-            if (!value.IsObject() && known.Root.GetChildObject(key) is null && !FormerKeys.Contains(key))
+            if (!value.IsObject() && known.Root.GetChildObject(key) is null)
             {
                 throw new ConfigurationException($"{section}.{key} is not a setting; reference.conf lists them");
             }
@@ -64,8 +61,7 @@ internal static class EtcdStartup
     private static void CheckNode(ActorSystem system)
     {
         var etcd = EmbeddedSettings.SectionOf(system.Settings.Config);
-        if (EmbeddedSettings.Text(etcd, "data-directory").Length == 0
-            || EmbeddedSettings.CustomClass(etcd, "embedded-class", typeof(EmbeddedNode).FullName!) is not null)
+        if (EmbeddedSettings.Text(etcd, "data-directory").Length == 0)
         {
             return;
         }

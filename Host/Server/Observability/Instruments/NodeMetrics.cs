@@ -40,10 +40,10 @@ internal static class NodeMetrics
         registry.CounterOf("actor_etcd_hash_differences_total", "Hash comparisons that found divergence.", () => compared.Differences);
         registry.CounterOf("actor_etcd_scrubbed_bytes_total", "Bytes of sealed segments verified by scrubbing.", () => compared.VerifiedBytes);
         registry.CounterOf("actor_etcd_repaired_segments_total", "Corrupt segments repaired from peers, or purged.", () => compared.Mended);
-        registry.CounterOf("actor_etcd_mended_segments_total", "The former name of actor_etcd_repaired_segments_total.", () => compared.Mended);
-        double InRecovery() => node.Settings.Raft.LostLogGroup is null ? 0 : 1;
-        registry.GaugeOf("actor_etcd_started_in_log_recovery", "Whether this member started in log recovery: 1 or 0.", InRecovery);
-        registry.GaugeOf("actor_etcd_log_regained", "The former name of actor_etcd_started_in_log_recovery.", InRecovery);
+        registry.GaugeOf(
+            "actor_etcd_started_in_log_recovery",
+            "Whether this member started in log recovery: 1 or 0.",
+            () => node.Settings.Raft.LostLogGroup is null ? 0 : 1);
         registry.GaugeOf("actor_etcd_disk_full", "Whether this member refuses writes because its disk is full: 1 or 0.", () => node.Settings.Apply.Space.IsFull ? 1 : 0);
         registry.GaugeOf("etcd_mvcc_db_total_size_in_bytes", "Bytes of the whole database.", () => DatabaseSize.Of(node).TotalBytes);
         registry.GaugeOf("etcd_mvcc_db_total_size_in_use_in_bytes", "Live bytes of the database.", () => DatabaseSize.Of(node).LiveBytes);

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using ActorEtcd.Host.Server.Observability.Logging;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Host.Logging;
 
 /// <summary>The log level, format and outputs (etcd: <c>embed/config_logging.go</c>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogSettings
+internal sealed record LogSettings
 {
     internal const string DefaultOutput = "default";
     internal const string Journal = "systemd/journal";

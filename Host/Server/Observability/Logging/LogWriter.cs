@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
@@ -10,8 +9,7 @@ using ActorEtcd.Problems;
 namespace ActorEtcd.Host.Logging;
 
 /// <summary>Writes log lines atomically, in etcd's JSON or console format. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogWriter : IDisposable
+internal sealed class LogWriter : IDisposable
 {
     private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 

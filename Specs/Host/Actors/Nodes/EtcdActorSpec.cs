@@ -73,7 +73,7 @@ public sealed class EtcdActorSpec : NodeSpecBase
 
         Assert.Contains("does not exist", failure.Message, StringComparison.Ordinal);
         Assert.True(failure.IsCorruption);
-        Assert.True(failure.IsDamage);
+        Assert.True(failure.IsCorruption);
         Assert.Equal(0, FatalCount);
     }
 

@@ -45,7 +45,7 @@ public abstract class ContractStore : IAsyncLifetime
 
         public override async Task InterruptAsync()
         {
-            Instance.System.ActorSelection("/user/etcd/apply").Tell(PoisonPill.Instance);
+            Application.Break(Instance.System);
             await Poll.UntilAsync("the end of the node", Application.WaitTimeout, () => Task.FromResult(Instance.Etcd.Node.IsFaulted));
             await Instance.Etcd.RestartAsync().WaitAsync(Application.WaitTimeout);
         }

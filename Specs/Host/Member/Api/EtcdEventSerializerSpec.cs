@@ -29,17 +29,13 @@ public sealed class EtcdEventSerializerSpec : LongTimeoutTestKit
         => Assert.Equal(message, _serializer.FromBinary(_serializer.ToBinary(message), message.GetType()));
 
     [Fact]
-    public void Events_have_the_wire_format_of_the_first_release()
+    public void Events_with_the_former_assembly_name_are_read()
     {
         // The serializer rewrites these assembly names in type manifests, and must leave them alone in user data.
         var entry = Entry with { Key = "ActorEtcd.Member", Value = "ActorEtcd.Actors" };
         object[] events = [new EtcdEvent(IsDelete: true, entry, entry), new EtcdWatchEnded(EtcdError.Compacted, Revision: 9)];
-        string[] recorded = Recorded.Lines("watch-events-0.1.0.txt");
-        Assert.All(events, (message, i) =>
-        {
-            Assert.Equal(recorded[i], Convert.ToBase64String(_serializer.ToBinary(message)));
-            Assert.Equal(message, _serializer.FromBinary(Convert.FromBase64String(recorded[i]), message.GetType()));
-        });
+        var recorded = Recorded.Lines("watch-events-0.1.0.txt").Where(static line => line.Length > 0);
+        Assert.Equal(events, recorded.Select(line => _serializer.FromBinary(Convert.FromBase64String(line), null!)));
     }
 
     [Fact]

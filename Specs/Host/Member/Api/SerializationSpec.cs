@@ -158,6 +158,22 @@ public sealed class SerializationSpec(ContractStore.Embedded store) : IClassFixt
         Assert.Equal(entry, Of(Hyperion).FromBinary<object>(Convert.FromBase64String(Binary)));
     }
 
+    [Fact]
+    public void Entry_with_the_assembly_name_of_release_0_1_0_still_loads()
+    {
+        const string Json = """
+            {"$type":"ActorEtcd.Client.EtcdEntry, ActorEtcd.Actors",
+            "Value":{"$type":"ActorEtcd.Bytes, ActorEtcd.Actors"},"CreateRevision":2,"ModRevision":3,"Version":4,
+            "Lease":{"$type":"ActorEtcd.LeaseId, ActorEtcd.Actors","Value":5}}
+            """;
+        _ = new EtcdExtension();
+
+        var entry = Of(Default).FromBinary<object>(Encoding.UTF8.GetBytes(Json));
+
+        Assert.Equal(new EtcdEntry("", "", 2, 3, 4, new LeaseId(5)), entry);
+        Assert.Equal(typeof(MemberId), Type.GetType("ActorEtcd.MemberId, ActorEtcd.Actors"));
+    }
+
     private static bool IsHandle(Type type) => type.IsInterface || type.IsAssignableTo(typeof(ILiveHandle));
 
     private static IEnumerable<Type> CasesOf(Type type)

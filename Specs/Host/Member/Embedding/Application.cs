@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Runtime;
+using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Akka.Configuration;
@@ -28,7 +29,11 @@ internal sealed class Application : IAsyncDisposable
             """))));
 
     /// <summary>Stops the apply actor to simulate a fault.</summary>
-    public void Break() => System.ActorSelection("/user/etcd/apply").Tell(PoisonPill.Instance);
+    public void Break() => Break(System);
+
+    /// <inheritdoc cref="Break()"/>
+    public static void Break(ActorSystem application)
+        => EmbeddedMember.Get(application).System.ActorSelection("/user/etcd/apply").Tell(PoisonPill.Instance);
 
     public async ValueTask DisposeAsync() => await System.Terminate();
 }

@@ -98,17 +98,12 @@ public sealed class EmbeddedNodeSpec : IDisposable
     }
 
     [Fact]
-    public async Task Selection_of_a_released_path_reaches_the_node_whose_log_reaches_the_application()
+    public async Task Log_of_the_node_reaches_the_application()
     {
         await using var application = Application.Start(_data, "akka.loggers = [\"Akka.Event.StandardOutLogger\"]");
         await application.Etcd.Node.WaitAsync(Application.WaitTimeout);
         var logged = new TaskCompletionSource<Error>(TaskCreationOptions.RunContinuationsAsynchronously);
         application.System.EventStream.Subscribe(application.System.ActorOf(Props.Create(() => new Receiver<Error>(logged))), typeof(Error));
-
-        foreach (var path in new[] { "/user/etcd", "akka://shop/user/etcd/raft" })
-        {
-            Assert.EndsWith(path, (await application.System.ActorSelection(path).ResolveOne(Application.WaitTimeout)).Path.ToString(), StringComparison.Ordinal);
-        }
 
         EmbeddedMember.Get(application.System).System.Log.Error("of the node");
         Assert.Equal("of the node", (await logged.Task.WaitAsync(Application.WaitTimeout)).Message.ToString());

@@ -118,15 +118,8 @@ public sealed class EmbeddedQuotaSpec : IDisposable
         using var ports = new Node();
         var cluster = $"server={serverPorts.PeerUrl},default={ports.PeerUrl}";
 
-        // The class names are those of release 0.1.0.
         await using var application = Application.Start(_data, Quota + $$"""
-            akka.actor.provider = remote
-            akka.remote {
-              enabled-transports = ["akka.remote.etcd"]
-              retry-gate-closed-for = 200ms
-              etcd.transport-class = "ActorEtcd.Persistence.Transport.PeerTransport, ActorEtcd.Persistence"
-              etcd.member-extension = "ActorEtcd.Persistence.Embedding.EmbeddedMemberProvider, ActorEtcd.Persistence"
-            }
+            akka.remote.retry-gate-closed-for = 200ms
             akka.etcd {
               initial-cluster = "{{cluster}}"
               client-urls = "{{ports.ClientUrl}}"

@@ -56,7 +56,7 @@ public sealed class EmbeddedRecoverySpec
         await CreateAsync(member, "a");
 
         // In the running actor system.
-        member.System.ActorSelection("/user/etcd/apply").Tell(PoisonPill.Instance);
+        Application.Break(member.System);
         await Poll.UntilAsync("the node to fail", Timeout, () => Task.FromResult(member.Etcd.Node.IsFaulted));
         await CreateAsync(cluster.Members[1], "b");
         await Poll.UntilAsync("the log to be closed and overwritten", Timeout, () => Task.FromResult(CorruptLog(member)));

@@ -139,24 +139,18 @@ public sealed class EmbeddedSettingsSpec : IDisposable
         Assert.Matches("etcd_disk_wal_fsync_duration_seconds_count [1-9]", (await metrics.GetAsync("/metrics")).Body);
     }
 
-    [Fact]
-    public async Task Keys_and_values_of_the_first_release_keep_working()
+    [Theory]
+    [InlineData("akka.etcd.embedded-class = x", "akka.etcd.embedded-class is not a setting; remove it")]
+    [InlineData("akka.etcd.gateway.pending-max = 77", "request-batcher")]
+    [InlineData("akka.remote.etcd.greet-within = 1s", "handshake-timeout")]
+    public async Task Removed_key_is_refused_with_its_replacement(string hocon, string advice)
     {
-        using var clients = new Node();
-        await using var application = Application.Start(_data, $$"""
-            akka.etcd {
-              client-urls = "{{clients.ClientUrl}}"
-              client-listeners-class = "ActorEtcd.Host.Embedding.ClientDoors, ActorEtcd.Server"
-              security-class = "ActorEtcd.Host.Embedding.NodeSecurity, ActorEtcd.Server"
-              embedded-class = "ActorEtcd.Persistence.Embedding.EmbeddedNode, ActorEtcd.Persistence"
-              gateway.pending-max = 77
-              request-batcher.pending-bytes-max = 7MiB
-            }
-            """);
-        var requests = (await application.Etcd.Node.WaitAsync(Application.WaitTimeout)).Settings.Requests;
-        Assert.Equal(77, requests.PendingMax);
-        Assert.Equal(7 << 20, requests.PendingBytesMax);
-        Assert.Equal(200, (await clients.GetAsync("/version")).Status);
+        await using var application = Application.Start(_data, hocon);
+
+        var refusal = Assert.Throws<ConfigurationException>(() => application.Etcd);
+
+        Assert.Contains(advice, refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(_data.Path));
     }
 
     [Fact]

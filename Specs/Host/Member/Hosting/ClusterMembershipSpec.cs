@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Hosting.Downing;
+using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Actor;
@@ -29,7 +30,7 @@ public sealed class ClusterMembershipSpec
         await using var cluster = await StartAsync(includesRemoting: false, "stable-after = 10m");
         var last = cluster.Members[2];
 
-        last.System.ActorSelection("/user/etcd/apply").Tell(PoisonPill.Instance);
+        Application.Break(last.System);
         await UntilAsync("the exit", () => !last.IsRunning);
         Assert.IsType<NodeFailedException>(Assert.Single(last.Exits).Exception);
 

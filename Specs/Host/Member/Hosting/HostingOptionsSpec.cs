@@ -28,9 +28,9 @@ public sealed class HostingOptionsSpec
     }
 
     [Fact]
-    public async Task Former_keys_and_sections_of_the_application_are_accepted()
+    public async Task Sections_of_the_application_are_accepted()
     {
-        const string Hocon = "akka.etcd { embedded-class = \"\", gateway.pending-max = 10, own-lease.heartbeat-timeout = 1m }";
+        const string Hocon = "akka.etcd.own-lease.heartbeat-timeout = 1m";
         using var data = new TempDir();
 
         await TestHosts.WithNode(data, static akka => akka.AddHocon(Hocon, HoconAddMode.Prepend))

@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
@@ -105,7 +106,8 @@ public sealed class StoreInterruptionSpec : IDisposable
     /// <summary>Follows what the only watch stream asks of the hub, until the stream has handled the reply.</summary>
     private static async Task SettleWatchAsync(ActorSystem system)
     {
-        var hub = await system.ActorSelection("/user/etcd/watch").ResolveOne(Application.WaitTimeout);
+        var node = EmbeddedMember.Get(system).System;
+        var hub = await node.ActorSelection("/user/etcd/watch").ResolveOne(Application.WaitTimeout);
         var stream = Assert.Single(((ActorRefWithCell)hub).Children);
         foreach (var actor in new[] { stream, hub, stream })
         {

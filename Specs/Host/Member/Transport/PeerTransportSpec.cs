@@ -126,7 +126,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
     [Fact]
     public async Task Silent_connections_are_closed_and_block_no_peer()
     {
-        var two = Start(_two, config: "akka.remote.etcd { greet-within = 500ms, greetings-max = 4 }");
+        var two = Start(_two, config: "akka.remote.etcd { handshake-timeout = 500ms, handshakes-max = 4 }");
         Socket[] silent = [.. Enumerable.Range(0, 8).Select(_ => Connect())];
         foreach (var stranger in silent)
         {

@@ -43,7 +43,7 @@ public sealed class IneffectiveKeysSpec
     [Theory]
     [InlineData("")]
     [InlineData("# nothing")]
-    [InlineData("akka.etcd { raft.check-quorum = off, gateway.pending-max = 5, dispatcher.throughput = 1 }")]
+    [InlineData("akka.etcd { raft.check-quorum = off, request-batcher.pending-max = 5, dispatcher.throughput = 1 }")]
     [InlineData("sizes.big = 1MiB\nakka.etcd.store.segment-bytes = ${sizes.big}")]
     public void Key_with_effect_causes_no_warning(string hocon) => Assert.Empty(IneffectiveKeys.WarningsFor(hocon));
 

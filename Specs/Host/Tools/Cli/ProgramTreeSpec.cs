@@ -16,7 +16,7 @@ public sealed class ProgramTreeSpec
     [InlineData("dashboard --endp", "--endpoints")]
     [InlineData("demo --p", "--pair --port")]
     [InlineData("gateway start --retry", "--retry-delay")]
-    [InlineData("init ", "client install member old-member pack proxy renew replace revoke rotate script standby")]
+    [InlineData("init ", "client install member old-member pack proxy renew replace revoke rotate standby")]
     [InlineData("init install --con", "--config-dir")]
     [InlineData("recover ", "check install")]
     [InlineData("recover --fr", "--from")]

@@ -27,7 +27,7 @@ public sealed class OverloadedCluster : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         string limits = Path.Combine(_dir.Path, "limits.conf");
-        await File.WriteAllTextAsync(limits, $"akka.etcd.gateway.pending-bytes-max = {PendingBytesMax}\n");
+        await File.WriteAllTextAsync(limits, $"akka.etcd.request-batcher.pending-bytes-max = {PendingBytesMax}\n");
         Cluster = await ThreeNodeCluster.StartAsync(
             ServerKind.ActorEtcd,
             static settings => settings with { Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = HeapBytesMaxHex } },

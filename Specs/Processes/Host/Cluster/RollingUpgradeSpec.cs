@@ -228,6 +228,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
 
             // Recovery from peers would hide a data directory that the other release cannot read.
             Assert.Empty(Directory.GetDirectories(Path.Combine(member.Settings.DataDir, "member"), "damaged*"));
+            Assert.Equal(0, await MetricAsync(member, "actor_etcd_started_in_log_recovery"));
+
+            // Release 0.1.0 has only this name.
             Assert.Equal(0, await MetricAsync(member, "actor_etcd_log_regained"));
         }
 

@@ -6,62 +6,56 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Processes.Host.Tools.Init;
 
-/// <summary><c>init install</c>, and the script that must do the same on an older host.</summary>
+/// <summary><c>init install</c>.</summary>
 public sealed partial class InitSpec
 {
     private string Etc => Path.Combine(_dir.Path, "etc");
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Host_gets_only_the_named_parts_and_keeps_them_from_other_users(bool isOld)
+    [Fact]
+    public async Task Host_gets_only_the_named_parts_and_keeps_them_from_other_users()
     {
         var before = Deploy();
         Init("revoke member m1");
 
-        Assert.Empty(await InstallAsync(Pack("lists,revocations"), isOld));
+        Assert.Empty(Install(Pack("lists,revocations")));
 
         string[] changed = [.. OnHost().Except(before).Select(static file => file.Key).Order(StringComparer.Ordinal)];
         Assert.Equal(["ledger.txt", "peer-revoked.crl", "revocations.txt", "revoked.crl"], changed);
         Assert.All(changed, name => Assert.Equal(Read($"m1/{name}"), OnHost()[name]));
-        string mode = isOld || Environment.IsPrivilegedProcess ? "640" : "600";
+        string mode = Environment.IsPrivilegedProcess ? "640" : "600";
         await PageCommandsSpec.RunAsync($"[ $(stat -c %u:%a revoked.crl) = $UID:{mode} ]", Etc);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Host_refuses_an_outdated_folder_wrong_dates_and_another_cluster(bool isOld)
+    [Fact]
+    public void Host_refuses_an_outdated_folder_wrong_dates_and_another_cluster()
     {
         Deploy();
         byte[] outdated = Pack("keys");
         Init("renew");
-        Assert.Empty(await InstallAsync(Pack("ledger"), isOld));
-        await AssertRefusedAsync(outdated, isOld, "outdated");
+        Assert.Empty(Install(Pack("ledger")));
+        AssertRefused(outdated, "outdated");
 
         foreach (int daysAgo in (int[])[-2, 400])
         {
             Init("renew", daysAgo);
-            await AssertRefusedAsync(Pack("keys"), isOld, "not valid");
+            AssertRefused(Pack("keys"), "not valid");
         }
 
         Directory.Delete(Root, recursive: true);
         Init("--member m1=a");
-        await AssertRefusedAsync(Pack("cas"), isOld, "another cluster");
+        AssertRefused(Pack("cas"), "another cluster");
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Host_refuses_the_files_of_another_member(bool isOld)
+    [Fact]
+    public async Task Host_refuses_the_files_of_another_member()
     {
         Deploy();
         Init("renew");
         await File.AppendAllTextAsync(Path.Combine(Etc, "etcd.conf"), "\nETCD_NAME=m10\n");
-        await AssertRefusedAsync(Pack("keys"), isOld, "this host is m10");
+        AssertRefused(Pack("keys"), "this host is m10");
 
         await File.AppendAllTextAsync(Path.Combine(Etc, "etcd.conf"), " ETCD_NAME='m1'\r\n#ETCD_NAME=m2\n");
-        Assert.Empty(await InstallAsync(Pack("keys"), isOld));
+        Assert.Empty(Install(Pack("keys")));
     }
 
     [Theory]
@@ -77,10 +71,8 @@ public sealed partial class InitSpec
         Assert.Contains(file, Assert.Throws<ConfigException>(() => Pack(part)).Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Truncated_update_changes_nothing(bool isOld)
+    [Fact]
+    public void Truncated_update_changes_nothing()
     {
         const int HalfOfTarBlock = 256;
         Deploy();
@@ -89,27 +81,25 @@ public sealed partial class InitSpec
 
         for (int length = 0; length < update.AsSpan().LastIndexOfAnyExcept((byte)0); length += HalfOfTarBlock)
         {
-            await AssertRefusedAsync(update[..length], isOld, "incomplete");
+            AssertRefused(update[..length], "incomplete");
         }
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Revocation_adds_a_missing_list_once_and_never_replaces_that_of_the_host(bool isOld)
+    [Fact]
+    public async Task Revocation_adds_a_missing_list_once_and_never_replaces_that_of_the_host()
     {
         const string Own = "ETCD_PEER_CRL_FILE=/own.crl";
         Deploy();
         await File.WriteAllTextAsync(Path.Combine(Etc, "etcd.conf"), Own);
 
-        Assert.Contains("NOT REVOKED", await InstallAsync(Pack("lists"), isOld), StringComparison.Ordinal);
-        Assert.Contains("NOT REVOKED", await InstallAsync(Pack("lists"), isOld), StringComparison.Ordinal);
+        Assert.Contains("NOT REVOKED", Install(Pack("lists")), StringComparison.Ordinal);
+        Assert.Contains("NOT REVOKED", Install(Pack("lists")), StringComparison.Ordinal);
 
         Assert.Equal($"{Own}\nETCD_CLIENT_CRL_FILE={Etc}/revoked.crl\n", OnHost()["etcd.conf"]);
     }
 
     [Fact]
-    public async Task Interrupted_update_shuts_out_older_folders_and_can_be_repeated()
+    public void Interrupted_update_shuts_out_older_folders_and_can_be_repeated()
     {
         Deploy();
         byte[] outdated = Pack("keys");
@@ -117,11 +107,11 @@ public sealed partial class InitSpec
         string obstacle = Path.Combine(Etc, "peer.pem");
         File.Delete(obstacle);
         Directory.CreateDirectory(obstacle);
-        await Assert.ThrowsAnyAsync<IOException>(() => InstallAsync(Pack("keys"), isOld: false));
+        Assert.ThrowsAny<IOException>(() => Install(Pack("keys")));
         Directory.Delete(obstacle);
 
-        await AssertRefusedAsync(outdated, isOld: false, "outdated");
-        Assert.Empty(await InstallAsync(Pack("keys"), isOld: false));
+        AssertRefused(outdated, "outdated");
+        Assert.Empty(Install(Pack("keys")));
         Assert.Equal(Read("m1/peer-key.pem"), OnHost()["peer-key.pem"]);
     }
 
@@ -147,8 +137,8 @@ public sealed partial class InitSpec
         using var archive = new MemoryStream();
         update.Write(archive);
 
-        await AssertRefusedAsync(archive.ToArray(), isOld: false, "not from");
-        await AssertRefusedAsync(await File.ReadAllBytesAsync(Path.Combine(Etc, "ca.pem")), isOld: false, "not from");
+        AssertRefused(archive.ToArray(), "not from");
+        AssertRefused(await File.ReadAllBytesAsync(Path.Combine(Etc, "ca.pem")), "not from");
     }
 
     [Fact]
@@ -158,8 +148,8 @@ public sealed partial class InitSpec
         Init("rotate trust");
         await File.WriteAllTextAsync(Path.Combine(_dir.Path, "b"), "a file here makes the stand-in for ssh fail");
 
-        string output = await FollowAsync(Init("rotate issue --old-hosts"));
-        output += await FollowAsync(Init("rotate retire --old-hosts").Split("\n2. ")[0]);
+        string output = await FollowAsync(Init("rotate issue"));
+        output += await FollowAsync(Init("rotate retire").Split("\n2. ")[0]);
 
         Assert.DoesNotContain("Every member has", output, StringComparison.Ordinal);
         Assert.Contains("STOPPED", output, StringComparison.Ordinal);
@@ -175,7 +165,7 @@ public sealed partial class InitSpec
     {
         Init("--member m1=a");
         Init("rotate trust");
-        string steps = Init($"{task} --old-hosts").Split("\n2. ")[0];
+        string steps = Init(task).Split("\n2. ")[0];
         Init("replace m1=b");
 
         string output = await FollowAsync($"    exec 2>&1\n{steps}");
@@ -250,23 +240,16 @@ public sealed partial class InitSpec
         return archive.ToArray();
     }
 
-    private async Task AssertRefusedAsync(byte[] update, bool isOld, string reason)
+    private void AssertRefused(byte[] update, string reason)
     {
         var before = OnHost();
-        Assert.Contains(reason, await InstallAsync(update, isOld), StringComparison.Ordinal);
+        Assert.Contains(reason, Install(update), StringComparison.Ordinal);
         Assert.Equal(before, OnHost());
     }
 
     /// <returns>The refusal, or an empty text.</returns>
-    private async Task<string> InstallAsync(byte[] update, bool isOld)
+    private string Install(byte[] update)
     {
-        if (isOld)
-        {
-            await File.WriteAllBytesAsync(Path.Combine(_dir.Path, "update"), update);
-            await File.WriteAllTextAsync(Path.Combine(_dir.Path, "script"), WithHostPaths(TransferCommands.Script()));
-            return await PageCommandsSpec.RunAsync("sh script < update 2> log || { cat log; echo failed; }", _dir.Path);
-        }
-
         try
         {
             using var input = new MemoryStream(update);

@@ -34,10 +34,6 @@ public sealed class InitTasksSpec
         }
     }
 
-    [LongFact]
-    public async Task Commands_that_0_5_0_prints_work_between_the_present_ones()
-        => await RunAsync($"mixed '{await OldRelease.V050.BinaryAsync()}'");
-
     private static async Task RunAsync(string arguments)
     {
         using var directory = new TempDir();

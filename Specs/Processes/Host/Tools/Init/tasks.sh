@@ -152,22 +152,6 @@ outdated() {
   admits rotating/admin db1.test
 }
 
-# The commands of the first program, the script for old hosts and 'init install' take turns on one folder and host.
-mixed() {
-  deploy --member m1=db1.test
-  cp -r cluster/admin laptop
-  init rotate trust; follow 1
-  "$first" init rotate issue --out cluster > printed; follow 1
-  init rotate retire --old-hosts; follow 1
-  locked_out laptop db1.test
-
-  cp -r cluster earlier
-  init revoke root; follow 1
-  locked_out earlier/admin db1.test
-  "$first" init renew --out earlier > printed
-  if follow 0; then return 1; fi
-}
-
 # Hosts that are down during a revocation, or whose settings are put back.
 missed() {
   deploy_three
