@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
-using ZstdSharp;
 
 namespace ActorEtcd.Host.Backup.Format;
 
@@ -23,7 +23,10 @@ internal static class ObjectCodec
     private const int TagOffset = 42;
     private const int TagBytes = 16;
     private const int CrcBytes = 4;
-    private const int CompressionLevel = 1;
+    private const int Quality = 1;
+
+    /// <summary>Zstandard's own choice for that quality: 512 KiB.</summary>
+    private const int WindowLog2 = 19;
 
     private static ReadOnlySpan<byte> Magic => "AEBK"u8;
 
@@ -80,12 +83,13 @@ internal static class ObjectCodec
             }
 
             var content = HeapLimit.NewBytes((int)length);
-            using var decompressor = new Decompressor();
-            return decompressor.Unwrap((ReadOnlySpan<byte>)body, content.AsSpan()) == content.Length ? content : throw Corrupt(name, "invalid length");
+            return ZstandardDecoder.TryDecompress(body, content, out var written) && written == content.Length
+                ? content
+                : throw Corrupt(name, "the content does not decompress to its length");
         }
-        catch (Exception invalid) when (invalid is CryptographicException or ZstdException)
+        catch (CryptographicException)
         {
-            throw Corrupt(name, invalid is ZstdException ? invalid.Message : "authentication failed");
+            throw Corrupt(name, "authentication failed");
         }
     }
 
@@ -93,9 +97,13 @@ internal static class ObjectCodec
 
     private static byte[] Compress(ReadOnlySpan<byte> content, int bodyOffset)
     {
-        var scratch = ArrayPool<byte>.Shared.Rent(Compressor.GetCompressBound(content.Length));
-        using var compressor = new Compressor(CompressionLevel);
-        var length = compressor.Wrap(content, scratch.AsSpan());
+        var scratch = ArrayPool<byte>.Shared.Rent(checked((int)ZstandardEncoder.GetMaxCompressedLength(content.Length)));
+        if (!ZstandardEncoder.TryCompress(content, scratch, out var length, Quality, WindowLog2))
+        {
+            // The buffer is large enough for any content.
+            throw new InsufficientMemoryException("there is no memory to compress an object of the backup");
+        }
+
         var stored = HeapLimit.NewBytes(bodyOffset + length + CrcBytes);
         scratch.AsSpan(0, length).CopyTo(stored.AsSpan(bodyOffset));
         ArrayPool<byte>.Shared.Return(scratch);

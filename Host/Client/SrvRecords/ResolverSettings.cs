@@ -1,18 +1,21 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using DnsClient;
 
 namespace ActorEtcd.Host.Client.SrvRecords;
 
-/// <summary>How this machine looks up names, as etcd reads it from <c>/etc/resolv.conf</c>.</summary>
+/// <summary>
+/// How this machine looks up names, as etcd reads it from <c>/etc/resolv.conf</c>. .NET reads only the servers there.
+/// </summary>
 internal sealed record ResolverSettings
 {
+    public const int DefaultPort = 53;
+
     private const int ServersMax = 3;
 
     /// <summary>The name servers, in query order.</summary>
     public ImmutableArray<IPEndPoint> Servers { get; init; } =
-        [new(IPAddress.Loopback, NameServer.DefaultPort), new(IPAddress.IPv6Loopback, NameServer.DefaultPort)];
+        [new(IPAddress.Loopback, DefaultPort), new(IPAddress.IPv6Loopback, DefaultPort)];
 
     /// <summary>The search domains.</summary>
     public ImmutableArray<string> Search { get; init; } = [];
@@ -35,7 +38,7 @@ internal sealed record ResolverSettings
             switch (line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
             {
                 case ["nameserver", var text, ..] when servers.Count < ServersMax && IPAddress.TryParse(text, out var address):
-                    servers.Add(new IPEndPoint(address, NameServer.DefaultPort));
+                    servers.Add(new IPEndPoint(address, DefaultPort));
                     break;
                 case ["domain", var domain, ..]:
                     settings = settings with { Search = [domain] };

@@ -1,5 +1,5 @@
 using System.Net;
-using DnsClient;
+using System.Net.Sockets;
 
 namespace ActorEtcd.Host.Client.SrvRecords;
 
@@ -19,16 +19,10 @@ internal static class SrvQuery
     /// <exception cref="IOException">No server responds, or the name has no SRV records.</exception>
     internal static IReadOnlyList<SrvEntry> Ask(string name, ResolverSettings settings)
     {
-        var client = new LookupClient(new LookupClientOptions([.. settings.Servers])
-        {
-            Timeout = settings.Timeout,
-            Retries = 0,
-            UseCache = false,
-        });
         var reason = string.Empty;
         foreach (var whole in settings.NamesOf(name))
         {
-            (var records, reason) = AskServers(client, QuestionOf(whole), settings);
+            (var records, reason) = AskServers(whole, settings);
             if (records.Count > 0)
             {
                 return records;
@@ -39,59 +33,52 @@ internal static class SrvQuery
     }
 
     /// <summary>
-    /// Tries the servers in turn, with retries, until one returns records or NXDOMAIN. The library would continue even after NXDOMAIN.
+    /// Tries the servers in turn, with retries, until one returns records or NXDOMAIN. .NET would stop at the first
+    /// that responds, even with a failure.
     /// </summary>
-    private static (List<SrvEntry> Records, string Reason) AskServers(LookupClient client, DnsQuestion question, ResolverSettings settings)
+    private static (List<SrvEntry> Records, string Reason) AskServers(string name, ResolverSettings settings)
     {
         var reason = string.Empty;
         foreach (var server in Enumerable.Repeat(settings.Servers, settings.Attempts).SelectMany(static servers => servers))
         {
             try
             {
-                var response = client.QueryServer([server], question);
-                var records = RecordsOf(response);
-                reason = $"on {server}: {ReasonOf(response)}";
-                if (records.Count > 0 || response.Header.ResponseCode == DnsHeaderResponseCode.NotExistentDomain)
+                using var resolver = new DnsResolver(new DnsResolverOptions { Servers = [server] });
+                using var limit = new CancellationTokenSource(settings.Timeout);
+                var response = resolver.ResolveSrvAsync(name, limit.Token).GetAwaiter().GetResult();
+                reason = $"on {server}: {ReasonOf(response.ResponseCode)}";
+                if (response.Records.Count > 0 || response.ResponseCode == DnsResponseCode.NxDomain)
                 {
-                    return (records, reason);
+                    return (EntriesOf(response.Records), reason);
                 }
             }
-            catch (Exception failure) when (failure is DnsResponseException or DnsXidMismatchException or DnsResponseParseException
-                or InvalidOperationException)
+            catch (ArgumentException invalid)
             {
-                reason = $"on {server}: {failure.GetBaseException().Message}";
+                throw new IOException($"lookup {name}: invalid domain name", invalid);
+            }
+            catch (Exception silence) when (silence is OperationCanceledException or TimeoutException)
+            {
+                reason = $"on {server}: i/o timeout";
+            }
+            catch (Exception failure)
+                when (failure is SocketException or IOException or InvalidDataException or NotSupportedException)
+            {
+                reason = $"on {server}: {failure.Message}";
             }
         }
 
         return ([], reason);
     }
 
-    private static DnsQuestion QuestionOf(string name)
-    {
-        try
-        {
-            return new DnsQuestion(name, QueryType.SRV);
-        }
-        catch (ArgumentException failure)
-        {
-            throw new IOException($"lookup {name}: {failure.Message}", failure);
-        }
-    }
+    private static List<SrvEntry> EntriesOf(IEnumerable<SrvRecord> records) =>
+    [
+        .. records.OrderBy(static one => one.Priority)
+            .ThenByDescending(static one => one.Weight)
+            .Select(static one => new SrvEntry(one.Priority, one.Weight, one.Port, one.Target.TrimEnd('.'))),
+    ];
 
-    private static List<SrvEntry> RecordsOf(IDnsQueryResponse response) => response.HasError
-        ? []
-        :
-        [
-            .. response.Answers.SrvRecords()
-                .OrderBy(static record => record.Priority)
-                .ThenByDescending(static record => record.Weight)
-                .Select(static record => new SrvEntry(record.Priority, record.Weight, record.Port, record.Target.Value.TrimEnd('.'))),
-        ];
-
-    private static string ReasonOf(IDnsQueryResponse response)
-        => response.Header.ResponseCode is DnsHeaderResponseCode.NoError or DnsHeaderResponseCode.NotExistentDomain
-            ? "no such host"
-            : $"server misbehaving: {response.ErrorMessage}";
+    private static string ReasonOf(DnsResponseCode code)
+        => code is DnsResponseCode.NoError or DnsResponseCode.NxDomain ? "no such host" : $"server misbehaving: {code}";
 
     private static ResolverSettings SettingsOfMachine()
     {
@@ -110,6 +97,6 @@ internal static class SrvQuery
             throw new IOException($"{ServersVariable}: invalid address \"{text}\", expected ip:port");
         }
 
-        return server.Port == 0 ? new IPEndPoint(server.Address, NameServer.DefaultPort) : server;
+        return server.Port == 0 ? new IPEndPoint(server.Address, ResolverSettings.DefaultPort) : server;
     }
 }

@@ -67,7 +67,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     {
         var description = feed.DescriptionOf("ActorEtcd");
         Assert.Contains("lib/net11.0/ActorEtcd.Client.dll", feed.FilesOf("ActorEtcd"));
-        Assert.All(["DnsClient", "Google.Protobuf", "NSec.Cryptography"], id => Assert.Contains($"id=\"{id}\"", description, StringComparison.Ordinal));
+        Assert.All(["Google.Protobuf", "NSec.Cryptography"], id => Assert.Contains($"id=\"{id}\"", description, StringComparison.Ordinal));
         Assert.DoesNotContain("AspNetCore", description, StringComparison.Ordinal);
     }
 
@@ -91,10 +91,10 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Fact]
-    public void Only_the_backup_package_depends_on_the_S3_and_compression_libraries()
+    public void Only_the_backup_package_depends_on_the_S3_library()
     {
-        Assert.All(["AWSSDK.S3", "ZstdSharp.Port"], id => Assert.Contains($"id=\"{id}\"", feed.DescriptionOf("ActorEtcd.Backup"), StringComparison.Ordinal));
-        Assert.All(["ActorEtcd", "ActorEtcd.Server"], package => Assert.DoesNotMatch("AWSSDK|Zstd|ActorEtcd.Backup", feed.DescriptionOf(package)));
+        Assert.Contains("id=\"AWSSDK.S3\"", feed.DescriptionOf("ActorEtcd.Backup"), StringComparison.Ordinal);
+        Assert.All(["ActorEtcd", "ActorEtcd.Server"], package => Assert.DoesNotMatch("AWSSDK|ActorEtcd.Backup", feed.DescriptionOf(package)));
     }
 
     [Theory]
