@@ -42,7 +42,7 @@ done
 
 cd "$work"
 echo '<configuration><packageSources><add key="packed" value="feed" /></packageSources></configuration>' > nuget.config
-aspire=$(version_of Aspire.Hosting)
+aspire=$(version_of Aspire.Hosting.Dotnet)
 project Host/Samples/Cart Microsoft.NET.Sdk.Web \
   "$(ours 'ActorEtcd.Server;ActorEtcd.ServiceDiscovery'; pinned Microsoft.Extensions.ServiceDiscovery.Yarp)"
 project Host/Samples/CartAppHost Microsoft.NET.Sdk \
