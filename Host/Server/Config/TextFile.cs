@@ -10,8 +10,6 @@ namespace ActorEtcd.Host.Server.Config;
 /// </summary>
 internal static class TextFile
 {
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <exception cref="ConfigException">The file cannot be read, or has another encoding.</exception>
     public static string Read(string path)
     {
@@ -42,28 +40,11 @@ internal static class TextFile
             throw new ConfigException($"{path}: line {LineOf(bytes, zero)}: the file is not UTF-8 text; save it as UTF-8");
         }
 
-        return Utf8Fault(bytes) is { } fault
+        return Utf8.IndexOfInvalidSubsequence(bytes) is >= 0 and var fault
             ? throw new ConfigException(
                 $"{path}: line {LineOf(bytes, fault)}: invalid UTF-8 (byte 0x{bytes[fault]:x2}): the file is in another encoding, such as a "
                 + "Windows code page; save it as UTF-8")
-            : Utf8.GetString(bytes);
-    }
-
-    /// <summary>The offset of the first invalid UTF-8 byte; null if there is none.</summary>
-    private static int? Utf8Fault(ReadOnlySpan<byte> bytes)
-    {
-        if (System.Text.Unicode.Utf8.IsValid(bytes))
-        {
-            return null;
-        }
-
-        var at = 0;
-        while (Rune.DecodeFromUtf8(bytes[at..], out _, out var length) == System.Buffers.OperationStatus.Done)
-        {
-            at += length;
-        }
-
-        return at;
+            : Encoding.UTF8.GetString(bytes);
     }
 
     private static int LineOf(ReadOnlySpan<byte> bytes, int index) => bytes[..index].Count((byte)'\n') + 1;

@@ -105,7 +105,7 @@ internal sealed class JsonPrinter(PrinterOptions options) : CtlPrinter("json", o
     private JsonText Endpoints<T>(IReadOnlyList<T> responses, Action<JsonText, T> write)
     {
         var json = new JsonText();
-        return responses.Count == 0 && Version.Minor >= 6 ? json.Raw(null, "null") : json.Items(responses, write);
+        return responses.Count == 0 && Version.Minor >= 6 ? json.Raw(null, "null") : json.Array(null, responses, write);
     }
 
     private void Line(JsonText json) => Out.WriteLine(json.ToString());

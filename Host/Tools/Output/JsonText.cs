@@ -1,5 +1,6 @@
-using System.Globalization;
+using System.Buffers;
 using System.Text;
+using System.Text.Json;
 using ActorEtcd.Host.Server.Api.V2;
 using Google.Protobuf;
 
@@ -11,41 +12,32 @@ namespace ActorEtcd.Host.Tools.Output;
 /// </summary>
 internal sealed class JsonText
 {
-    private readonly StringBuilder _text = new();
-    private bool _needsComma;
+    private readonly ArrayBufferWriter<byte> _bytes = new();
 
-    public JsonText Begin(string? name = null)
-    {
-        Name(name);
-        _text.Append('{');
-        _needsComma = false;
-        return this;
-    }
+    // A directory of v2 can be nested to any depth.
+    private Utf8JsonWriter Json => field ??= new(_bytes, new JsonWriterOptions { MaxDepth = int.MaxValue });
 
-    public JsonText End()
-    {
-        _text.Append('}');
-        _needsComma = true;
-        return this;
-    }
+    public JsonText Begin(string? name = null) => Write(name, static json => json.WriteStartObject());
 
-    public JsonText Field(string name, long value, bool always = false) => value == 0 && !always ? this : Raw(name, Number(value));
+    public JsonText End() => Write(null, static json => json.WriteEndObject());
 
-    public JsonText Field(string name, ulong value, bool always = false) => value == 0 && !always ? this : Raw(name, Number(value));
+    public JsonText Field(string name, long value, bool always = false)
+        => value == 0 && !always ? this : Write(name, json => json.WriteNumberValue(value));
+
+    public JsonText Field(string name, ulong value, bool always = false)
+        => value == 0 && !always ? this : Write(name, json => json.WriteNumberValue(value));
 
     public JsonText Field(string name, bool value, bool always = false)
-        => !value && !always ? this : Raw(name, value ? "true" : "false");
+        => !value && !always ? this : Write(name, json => json.WriteBooleanValue(value));
 
     public JsonText Field(string name, string value, bool always = false)
         => value.Length == 0 && !always ? this : Raw(name, Quoted(value));
 
-    public JsonText Field(string name, ByteString value) => value.IsEmpty ? this : Raw(name, $"\"{value.ToBase64()}\"");
+    public JsonText Field(string name, ByteString value)
+        => value.IsEmpty ? this : Write(name, json => json.WriteBase64StringValue(value.Span));
 
     public JsonText Field(string name, IEnumerable<string> values)
-    {
-        string list = string.Join(',', values.Select(Quoted));
-        return list.Length == 0 ? this : Raw(name, $"[{list}]");
-    }
+        => List(name, [.. values], static (JsonText json, string value) => json.Raw(null, Quoted(value)));
 
     /// <summary>Writes an array. An empty one is omitted, or written as null if <paramref name="always"/> is set.</summary>
     public JsonText List<T>(string name, IReadOnlyCollection<T> items, Action<JsonText, T> write, bool always = false)
@@ -56,54 +48,37 @@ internal sealed class JsonText
     }
 
     /// <summary>Writes an array, even if it is empty.</summary>
-    public JsonText Array<T>(string name, IReadOnlyCollection<T> items, Action<JsonText, T> write)
+    public JsonText Array<T>(string? name, IReadOnlyCollection<T> items, Action<JsonText, T> write)
     {
-        Name(name);
-        return Items(items, write);
-    }
-
-    public JsonText Items<T>(IReadOnlyCollection<T> items, Action<JsonText, T> write)
-    {
-        _text.Append('[');
-        _needsComma = false;
+        Write(name, static json => json.WriteStartArray());
         foreach (var item in items)
         {
             write(this, item);
         }
 
-        _text.Append(']');
-        _needsComma = true;
-        return this;
+        return Write(null, static json => json.WriteEndArray());
     }
 
-    public JsonText Raw(string? name, string json)
+    public JsonText Raw(string? name, string text)
+        => Write(name, json => json.WriteRawValue(Encoding.UTF8.GetBytes(text), skipInputValidation: true));
+
+    public override string ToString()
     {
-        Name(name);
-        _text.Append(json);
-        _needsComma = true;
-        return this;
+        Json.Flush();
+        return Encoding.UTF8.GetString(_bytes.WrittenSpan);
     }
 
-    public override string ToString() => _text.ToString();
-
-    private void Name(string? name)
-    {
-        if (_needsComma)
-        {
-            _text.Append(',');
-        }
-
-        if (name != null)
-        {
-            _text.Append('"').Append(name).Append("\":");
-        }
-
-        _needsComma = false;
-    }
-
-    private static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
-
-    private static string Number(ulong value) => value.ToString(CultureInfo.InvariantCulture);
-
+    /// <summary>No encoder of .NET escapes the same characters as Go.</summary>
     public static string Quoted(string value) => V2Json.Text(value);
+
+    private JsonText Write(string? name, Action<Utf8JsonWriter> value)
+    {
+        if (name is not null)
+        {
+            Json.WritePropertyName(name);
+        }
+
+        value(Json);
+        return this;
+    }
 }

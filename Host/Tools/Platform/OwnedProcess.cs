@@ -1,14 +1,13 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace ActorEtcd.Host.Tools.Platform;
 
 /// <summary>A child that runs this same program, is controlled by its parent alone, and does not outlive it.</summary>
-internal static partial class OwnedProcess
+internal static class OwnedProcess
 {
-    private const int SetParentDeathSignal = 1;
-    private const int SigKill = 9;
-
+    [UnsupportedOSPlatformGuard("windows")]
     public static bool CanPause => !OperatingSystem.IsWindows();
 
     /// <summary>What must precede the arguments of this program if the process is the <c>dotnet</c> command.</summary>
@@ -17,41 +16,40 @@ internal static partial class OwnedProcess
             ? [Environment.GetCommandLineArgs()[0]]
             : [];
 
-    /// <summary>Start the result on a thread that lives as long as the child: Linux takes that thread for the parent.</summary>
     public static ProcessStartInfo StartInfo(IEnumerable<string> arguments)
     {
         string program = Environment.ProcessPath ?? throw new IOException("cannot find the file of this program");
-        return new ProcessStartInfo(program, [.. AssemblyArguments, .. arguments])
+        var start = new ProcessStartInfo(program, [.. AssemblyArguments, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        };
-    }
 
-    /// <summary>The child calls this first, on its main thread.</summary>
-    public static void BindToParent()
-    {
-        if (!OperatingSystem.IsWindows())
-        {
             // In the terminal's session, the shell's "fg" would resume a paused child.
-            _ = SetSid();
-        }
-
+            StartDetached = true,
+        };
         if (OperatingSystem.IsLinux())
         {
-            // A paused child cannot notice the end of its input.
-            _ = Prctl(SetParentDeathSignal, SigKill, 0, 0, 0);
+            // A paused child cannot notice the end of its input. macOS has no such setting.
+            start.KillOnParentExit = true;
         }
 
-        new Thread(ExitAtEndOfInput) { IsBackground = true }.Start();
+        return start;
     }
 
-    /// <summary>Sends SIGSTOP.</summary>
-    public static void Pause(Process child) => _ = Kill(child.Id, OperatingSystem.IsLinux() ? 19 : 17);
+    /// <summary>The child calls this first.</summary>
+    public static void BindToParent() => new Thread(ExitAtEndOfInput) { IsBackground = true }.Start();
 
-    /// <summary>Sends SIGCONT.</summary>
-    public static void Resume(Process child) => _ = Kill(child.Id, OperatingSystem.IsLinux() ? 18 : 19);
+    /// <summary>Sends SIGSTOP, for which .NET has no name.</summary>
+    public static void Pause(Process child) => child.Signal((PosixSignal)(OperatingSystem.IsLinux() ? 19 : 17));
+
+    public static void Resume(Process child)
+    {
+        if (CanPause)
+        {
+            child.Signal(PosixSignal.SIGCONT);
+        }
+    }
 
     // The system closes the parent's end of the pipe, however the parent ends.
     private static void ExitAtEndOfInput()
@@ -61,13 +59,4 @@ internal static partial class OwnedProcess
         using var self = Process.GetCurrentProcess();
         self.Kill();
     }
-
-    [LibraryImport("libc", EntryPoint = "setsid")]
-    private static partial int SetSid();
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int process, int signal);
-
-    [LibraryImport("libc", EntryPoint = "prctl")]
-    private static partial int Prctl(int option, nuint second, nuint third, nuint fourth, nuint fifth);
 }
