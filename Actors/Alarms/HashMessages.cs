@@ -5,7 +5,7 @@ namespace ActorEtcd.Alarms;
 /// <summary>A message between the hash check actors of two members.</summary>
 /// <param name="ClusterId">The sender's cluster.</param>
 /// <param name="Round">Chosen by the requester and echoed in the response.</param>
-internal abstract record HashMessage(ulong ClusterId, long Round) : INodeMessage;
+internal closed record HashMessage(ulong ClusterId, long Round) : INodeMessage;
 
 /// <summary>Requests the checksum of the records written by the entries in the index range (From, To].</summary>
 internal sealed record AskSum(ulong ClusterId, long Round, long From, long To) : HashMessage(ClusterId, Round)

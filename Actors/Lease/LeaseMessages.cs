@@ -4,7 +4,7 @@ using ActorEtcd.Dispatch;
 namespace ActorEtcd.Lease;
 
 /// <summary>A change of the lease table, sent to the lease actor in log order.</summary>
-internal abstract record LeaseChange(LeaseId Id)
+internal closed record LeaseChange(LeaseId Id)
 {
     public sealed record Granted(LeaseRecord Record) : LeaseChange(Record.Id);
 
@@ -38,7 +38,7 @@ internal sealed record QueryLease(LeaseId Id, Pending<LeaseTtl> Reply) : IAwaite
 }
 
 /// <summary>A message between the lease actors of two members.</summary>
-internal abstract record LeasePeerMessage(long Correlation) : INodeMessage;
+internal closed record LeasePeerMessage(long Correlation) : INodeMessage;
 
 /// <summary>Follower to leader, on behalf of a client.</summary>
 internal sealed record AskLeader(long Correlation, LeaseId Id, bool Renew) : LeasePeerMessage(Correlation);

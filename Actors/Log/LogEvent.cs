@@ -6,7 +6,7 @@ namespace ActorEtcd.Log;
 /// A durable fact about the Raft log of this member. All facts go through one persistence id in the order in
 /// which Raft decided them; <see cref="LogState"/> folds them, live and on replay.
 /// </summary>
-internal abstract record LogEvent
+internal closed record LogEvent
 {
     private LogEvent()
     {

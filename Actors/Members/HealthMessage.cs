@@ -3,7 +3,7 @@ using ActorEtcd.Dispatch;
 namespace ActorEtcd.Members;
 
 /// <summary>To Raft: what it needs to judge this member's health and cannot observe itself.</summary>
-internal abstract record HealthMessage : INodeMessage
+internal closed record HealthMessage : INodeMessage
 {
     public sealed record PeerResponded(MemberId Member) : HealthMessage;
 

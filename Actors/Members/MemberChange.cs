@@ -6,7 +6,7 @@ namespace ActorEtcd.Members;
 /// <summary>
 /// A change of the member list, as it travels in a configuration change (etcd: <c>membership.ConfigChangeContext</c>).
 /// </summary>
-internal abstract record MemberChange(MemberId Id)
+internal closed record MemberChange(MemberId Id)
 {
     /// <summary>A new member, not started yet.</summary>
     /// <param name="Member">The new member. It publishes its name and client URLs once it runs.</param>

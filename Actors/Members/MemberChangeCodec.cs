@@ -18,7 +18,6 @@ internal static class MemberChangeCodec
             MemberChange.Promote => (PromoteKind, [], false, 0),
             MemberChange.Remove => (RemoveKind, [], false, 0),
             MemberChange.Update update => (UpdateKind, update.PeerUrls, false, 0),
-            _ => throw new InvalidOperationException($"no wire form for {change.GetType()}"),
         };
         var writer = new ProtoBuffer();
         writer.Int64(1, kind);

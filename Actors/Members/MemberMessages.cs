@@ -3,7 +3,7 @@ using ActorEtcd.Dispatch;
 namespace ActorEtcd.Members;
 
 /// <summary>A message between the membership actors of two members. It is dropped if its cluster id differs.</summary>
-internal abstract record MemberPeerMessage(ulong ClusterId) : INodeMessage;
+internal closed record MemberPeerMessage(ulong ClusterId) : INodeMessage;
 
 /// <summary>A periodic liveness probe. The response is <see cref="MemberAlive"/> or <see cref="MemberRemoved"/>.</summary>
 /// <param name="ClusterId">The sender's cluster.</param>

@@ -51,7 +51,6 @@ public sealed record MemberTable(ulong ClusterId, ImmutableSortedDictionary<Memb
             MemberChange.Promote => With(Members[change.Id] with { IsLearner = false }),
             MemberChange.Update update => With(Members[change.Id] with { PeerUrls = update.PeerUrls }),
             MemberChange.Remove => this with { Members = Members.Remove(change.Id), Removed = Removed.Add(change.Id) },
-            _ => throw new InvalidOperationException($"no rule for {change.GetType()}"),
         };
         return (table, EtcdError.None);
     }

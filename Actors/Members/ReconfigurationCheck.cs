@@ -18,7 +18,7 @@ internal sealed class ReconfigurationCheck(MemberTable table, MemberId self, Fun
         MemberChange.Add add => CheckAdd(add.Member),
         MemberChange.Remove => CheckRemove(change.Id),
         MemberChange.Promote => CheckPromote(change.Id),
-        _ => EtcdError.None,
+        MemberChange.Update => EtcdError.None,
     };
 
     private EtcdError CheckAdd(Member added)

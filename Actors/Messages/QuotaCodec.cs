@@ -13,7 +13,6 @@ internal static class QuotaCodec
     {
         QuotaRequest.SetQuota set => (SetField, Encode([set.Quota])),
         QuotaRequest.DeleteQuota delete => (DeleteField, Encode([new PrefixQuota(delete.Prefix)])),
-        _ => throw new InvalidOperationException($"cannot encode {request.GetType()}"),
     };
 
     public static byte[] Encode(ImmutableArray<PrefixQuota> quotas)

@@ -1,7 +1,7 @@
 namespace ActorEtcd.Messages;
 
 /// <summary>The commands that change prefix quotas. Both are idempotent.</summary>
-internal abstract record QuotaRequest : RaftCommand
+internal closed record QuotaRequest : RaftCommand
 {
     /// <summary>The feature level that introduced them.</summary>
     public const int Level = 4;

@@ -34,7 +34,6 @@ internal static class StandbyCodec
             StandbyRequest.CompletePromotion r => (5013, new Body(r.Attempt, r.Revision)),
             StandbyRequest.ForcePromotion r => (5014, new Body(r.Attempt, r.BumpRevision)),
             StandbyRequest.Quotas r => (5015, new Body(r.Attempt) { Data = QuotaCodec.Encode(r.All) }),
-            _ => throw new InvalidOperationException($"cannot encode {request.GetType()}"),
         };
         return (field, Encode(body));
     }

@@ -6,7 +6,7 @@ namespace ActorEtcd.Messages;
 /// The commands of a standby cluster. Each names the state that it continues, and fails with <see cref="EtcdError.StandbyConflict"/> in any
 /// other. A command that arrives late, twice or from a deposed leader is therefore harmless.
 /// </summary>
-internal abstract record StandbyRequest : RaftCommand
+internal closed record StandbyRequest : RaftCommand
 {
     /// <summary>The feature level that introduced them.</summary>
     public const int Level = 2;

@@ -12,7 +12,7 @@ namespace ActorEtcd.Raft;
 /// all others carry the sender's term. <see cref="PeerMessageCheck"/> validates each before use. Raft tolerates message loss, so dead
 /// letters are not logged.
 /// </summary>
-internal abstract record PeerMessage(MemberId From, MemberId To, long Term) : INodeMessage
+internal closed record PeerMessage(MemberId From, MemberId To, long Term) : INodeMessage
 {
     /// <summary>Added when the message is sent; see <see cref="PeerDecider"/>.</summary>
     public IncarnationStamp? Stamp { get; init; }

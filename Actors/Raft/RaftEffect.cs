@@ -11,7 +11,7 @@ namespace ActorEtcd.Raft;
 /// that must not leave before a write is deferred inside the state and becomes a <see cref="Send"/> only
 /// when the write is acknowledged.
 /// </summary>
-internal abstract record RaftEffect
+internal closed record RaftEffect
 {
     private RaftEffect()
     {

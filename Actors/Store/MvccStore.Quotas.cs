@@ -20,7 +20,6 @@ internal sealed partial class MvccStore
         {
             QuotaRequest.SetQuota set => [.. Quotas.Limits.Where(quota => quota.Prefix != set.Quota.Prefix), set.Quota],
             QuotaRequest.DeleteQuota delete => [.. Quotas.Limits.Where(quota => quota.Prefix != delete.Prefix)],
-            _ => throw new InvalidOperationException($"cannot apply {request.GetType()}"),
         };
         if (quotas.Length > PrefixQuota.CountMax)
         {

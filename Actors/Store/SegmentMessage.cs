@@ -6,7 +6,7 @@ namespace ActorEtcd.Store;
 /// <summary>
 /// A message between the segments actors of two members. Responses echo <paramref name="Transfer"/>, so stale ones can be ignored.
 /// </summary>
-internal abstract record SegmentMessage(long Transfer) : INodeMessage;
+internal closed record SegmentMessage(long Transfer) : INodeMessage;
 
 /// <summary>
 /// Replaces the sender's pins, which last until it is idle for the pin timeout. Releases before 0.7.0 add to them.

@@ -34,7 +34,7 @@ internal sealed class SegmentMessageSerializer(ExtendedActorSystem system) : Ser
 
     public override int Identifier => 2104;
 
-    public override string Manifest(object o) => o switch
+    public override string Manifest(object o) => (SegmentMessage)o switch
     {
         PinSegments => PinManifest,
         SegmentsPinned => PinnedManifest,
@@ -43,10 +43,9 @@ internal sealed class SegmentMessageSerializer(ExtendedActorSystem system) : Ser
         SegmentUnavailable => UnavailableManifest,
         ReadRecords => ReadRecordsManifest,
         RecordsRead => RecordsReadManifest,
-        _ => throw new ArgumentException($"{o.GetType()} is not a segment transfer message", nameof(o)),
     };
 
-    public override byte[] ToBinary(object obj) => PeerBulk.Offer(system, obj switch
+    public override byte[] ToBinary(object obj) => PeerBulk.Offer(system, (SegmentMessage)obj switch
     {
         PinSegments m => Write(m.Transfer, m.Segments, 0, 0, default),
         SegmentsPinned m => Write(m.Transfer, m.Missing, 0, 0, default),
@@ -55,7 +54,6 @@ internal sealed class SegmentMessageSerializer(ExtendedActorSystem system) : Ser
         SegmentUnavailable m => Write(m.Transfer, [m.Segment], 0, 0, default),
         ReadRecords m => Write(m),
         RecordsRead m => Write(m.Transfer, [], 0, 0, m.Bytes.Span, m.IsEnd),
-        _ => throw new ArgumentException($"{obj.GetType()} is not a segment transfer message", nameof(obj)),
     });
 
     /// <exception cref="SerializationException">The bytes are malformed or the manifest is unknown.</exception>

@@ -34,7 +34,7 @@ internal static class RaftMessageCodec
     private const int ChecksumSize = 1 + sizeof(uint);
     private const byte ChecksumTag = (ChecksumField << 3) | (int)WireType.Fixed32;
 
-    public static string ManifestOf(object value) => value switch
+    public static string ManifestOf(object value) => (PeerMessage)value switch
     {
         PeerMessage.AppendEntries => "AE1",
         PeerMessage.AppendReply => "AR1",
@@ -59,7 +59,6 @@ internal static class RaftMessageCodec
         PeerMessage.TimeoutNow => "TN1",
         PeerMessage.RequestRecoveryStatus => "RS1",
         PeerMessage.RecoveryStatusReply => "SR1",
-        _ => throw new ArgumentException($"{value.GetType()} is not a Raft message", nameof(value)),
     };
 
     /// <summary>Whether the manifest is that of a heartbeat, a vote request or one of their responses.</summary>
@@ -282,7 +281,7 @@ internal static class RaftMessageCodec
         PeerMessage.RequestRecoveryStatus m => Fill(n, m.Context),
         PeerMessage.RecoveryStatusReply m => Fill(n, m.Context, m.MemberTerm, m.LastIndex, (long)m.Status, m.AppliedIndex),
         PeerMessage.Probe m => Fill(n, 0, 0, m.LastIndex, m.LastTerm, m.IsResponse ? ProbeResponse : ProbeRequest),
-        _ => 0,
+        PeerMessage.InstallSnapshot => 0,
     };
 
     private static int Fill(Span<long> n, params ReadOnlySpan<long> values)

@@ -13,7 +13,7 @@ internal interface IArbiter
 }
 
 /// <summary>An operation on the record of that name.</summary>
-internal abstract record ArbiterCall(ulong Name)
+internal closed record ArbiterCall(ulong Name)
 {
     /// <summary>Unique among a member's calls, also across launches.</summary>
     public long Id { get; init; }

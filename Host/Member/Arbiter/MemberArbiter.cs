@@ -75,20 +75,18 @@ internal sealed class MemberArbiter(IRecordStore store, ulong clusterId, Func<Et
         }
     }
 
-    private string? Run(ArbiterCall call, string name)
+    private string? Run(ArbiterCall call, string name) => call switch
     {
-        switch (call)
-        {
-            case ArbiterCall.Create:
-                return Create(name);
-            case ArbiterCall.Swap swap:
-                return store.Swap(name, RecordText.Of(swap.Expected), RecordText.Of(swap.Next));
-            case ArbiterCall.Delete:
-                store.Delete(name);
-                return null;
-            default:
-                return store.Read(name);
-        }
+        ArbiterCall.Create => Create(name),
+        ArbiterCall.Read => store.Read(name),
+        ArbiterCall.Swap swap => store.Swap(name, RecordText.Of(swap.Expected), RecordText.Of(swap.Next)),
+        ArbiterCall.Delete => Delete(name),
+    };
+
+    private string? Delete(string name)
+    {
+        store.Delete(name);
+        return null;
     }
 
     private string? Create(string name)

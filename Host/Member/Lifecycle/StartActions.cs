@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence;
 using ActorEtcd.Persistence.DataDir;
@@ -20,7 +19,6 @@ internal static class StartActions
         StartDecision.Recover recover => Initialize(data, settings, recover.Self, Joined(recover.Members), recover.Quarantine, recovers: true),
         StartDecision.Refuse refuse => throw Refuse(data, settings, refuse),
         StartDecision.Removed => throw new MemberRemovedException(),
-        _ => throw new UnreachableException($"no action for {decision}"),
     };
 
     /// <summary>Called once nothing can refuse the start any more. A forced member's log is then the cluster's, even if it was recovering.</summary>

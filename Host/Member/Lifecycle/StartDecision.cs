@@ -4,7 +4,7 @@ using ActorEtcd.Problems;
 namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>How a member starts.</summary>
-internal abstract record StartDecision
+internal closed record StartDecision
 {
     /// <summary>Open the existing data.</summary>
     /// <param name="Members">A member list from the peers that replaces the one on disk, or null.</param>

@@ -1,7 +1,7 @@
 namespace ActorEtcd.Host.Server.Config;
 
 /// <summary>A value of a YAML file.</summary>
-internal abstract record YamlValue;
+internal closed record YamlValue;
 
 /// <summary>A single value, as it is written.</summary>
 /// <param name="IsQuoted">Whether it is quoted, and therefore always a string.</param>

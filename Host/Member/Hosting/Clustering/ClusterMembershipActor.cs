@@ -111,7 +111,7 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, bool leaves
         }
     }
 
-    private abstract record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private closed record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Follow : Signal;
 

@@ -321,7 +321,7 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         }
     }
 
-    private abstract record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private closed record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Tick : Signal;
 

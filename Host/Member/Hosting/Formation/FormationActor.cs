@@ -271,7 +271,7 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
         }
     }
 
-    private abstract record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private closed record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Follow : Signal;
 

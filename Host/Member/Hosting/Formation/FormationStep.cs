@@ -1,7 +1,7 @@
 namespace ActorEtcd.Host.Member.Hosting.Formation;
 
 /// <summary>An instance's next request to the store.</summary>
-internal abstract record FormationStep
+internal closed record FormationStep
 {
     /// <param name="Rival">A responding instance that this one waits to join, or cannot yield to.</param>
     /// <param name="Silent">Otherwise, an instance that may still run, and keeps this one from forming.</param>

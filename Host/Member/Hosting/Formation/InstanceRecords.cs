@@ -45,7 +45,6 @@ internal sealed class InstanceRecords(Etcd etcd, string prefix)
         FormationStep.Yield loss => Put(IfCurrent().IfExists(loss.Winner.Key), loss.Entry),
         FormationStep.Delete { Entry: var gone }
             => etcd.Transaction().IfUnchanged(gone.Key, gone.ModRevision).ThenDelete(gone.Key),
-        _ => throw new ArgumentOutOfRangeException(nameof(step)),
     };
 
     private static EtcdTransaction Put(EtcdTransaction guarded, InstanceEntry entry)
