@@ -27,59 +27,6 @@ internal static class CertificateChain
         X509Certificate2 presented, X509Certificate2Collection sent, X509Certificate2Collection? authorities, CertificateUse use)
     {
         CheckTime(presented);
-        try
-        {
-            return Build(presented, sent, authorities, use);
-        }
-        catch (TlsRefusedException) when (authorities is not null && authorities.DistinctBy(static one => one.Subject).Count() < authorities.Count)
-        {
-            // Without key identifiers, .NET tries only the first CA of the issuer's name. Go tries each.
-            foreach (var authority in authorities.Where(one => one.Subject == presented.Issuer || sent.Any(issued => one.Subject == issued.Issuer)))
-            {
-                try
-                {
-                    return Build(presented, sent, [authority], use);
-                }
-                catch (TlsRefusedException)
-                {
-                    // The first reason is reported.
-                }
-            }
-
-            throw;
-        }
-    }
-
-    /// <summary>Why no CA could make the certificate acceptable now; null if one could.</summary>
-    public static string? FaultOf(X509Certificate2 certificate, CertificateUse use)
-    {
-        try
-        {
-            CheckTime(certificate);
-            return Allows(certificate, use) ? null : WrongUsage;
-        }
-        catch (TlsRefusedException refusal)
-        {
-            return refusal.Message;
-        }
-    }
-
-    /// <summary>No downloads: the peer must send its intermediates.</summary>
-    public static X509ChainPolicy PolicyFor(X509Certificate2Collection? authorities)
-    {
-        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        if (authorities is not null)
-        {
-            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.AddRange(authorities);
-        }
-
-        return policy;
-    }
-
-    private static X509Certificate2[] Build(
-        X509Certificate2 presented, X509Certificate2Collection sent, X509Certificate2Collection? authorities, CertificateUse use)
-    {
         using var chain = new X509Chain();
         chain.ChainPolicy = PolicyFor(authorities);
         chain.ChainPolicy.ExtraStore.AddRange(sent);
@@ -115,6 +62,33 @@ internal static class CertificateChain
         }
 
         return [.. used.Select(static element => element.Certificate)];
+    }
+
+    /// <summary>Why no CA could make the certificate acceptable now; null if one could.</summary>
+    public static string? FaultOf(X509Certificate2 certificate, CertificateUse use)
+    {
+        try
+        {
+            CheckTime(certificate);
+            return Allows(certificate, use) ? null : WrongUsage;
+        }
+        catch (TlsRefusedException refusal)
+        {
+            return refusal.Message;
+        }
+    }
+
+    /// <summary>No downloads: the peer must send its intermediates.</summary>
+    public static X509ChainPolicy PolicyFor(X509Certificate2Collection? authorities)
+    {
+        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+        if (authorities is not null)
+        {
+            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+            policy.CustomTrustStore.AddRange(authorities);
+        }
+
+        return policy;
     }
 
     // X509Chain's own check refuses the usage "any", which Go accepts at every level of a chain.
