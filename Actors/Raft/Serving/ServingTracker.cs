@@ -10,43 +10,27 @@ internal sealed class ServingTracker
     private readonly Lock _gate = new();
     private readonly Pending<bool> _mayPublish = new();
     private Pending<bool>? _serves;
-    private ServingFacts _facts;
     private TaskCompletionSource _changed = NewSignal();
-    private bool _isClosed;
-    private volatile ServingState _state;
-    private volatile bool _hasServed;
-    private volatile Outage _outage;
-    private volatile Outage _suspected;
-    private volatile bool _wasPaused;
-    private volatile bool _isAlone;
-    private volatile bool _isQuorumDown;
-    private volatile bool _isRemoved;
+
+    /// <summary>Replaced under the gate and read without it, so a verdict never mixes the facts of two moments.</summary>
+    private volatile Known _known = new();
 
     // Owned by the Raft actor, so that a turn that changes nothing takes no lock.
     private (bool IsReplayed, bool HasLostData) _observed;
     private MemberCondition _signalled;
 
-    public ServingState State => _state;
+    public ServingState State => _known.State;
 
     /// <summary>Independent of <see cref="State"/>: a member with an outage still serves what needs no quorum. A change wakes the waiters.</summary>
-    public Outage Outage => _outage;
+    public Outage Outage => _known.Outage;
 
     /// <summary>Whether the member has served at any time in this launch.</summary>
-    public bool HasServed => _hasServed;
+    public bool HasServed => _known.HasServed;
 
     /// <summary>Whether the node is stopping or has stopped.</summary>
-    public bool IsClosed => Volatile.Read(ref _isClosed);
+    public bool IsClosed => _known.IsClosed;
 
-    public ServingFacts Facts
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _facts;
-            }
-        }
-    }
+    public ServingFacts Facts => _known.Facts;
 
     /// <summary>Whether the applied member list has this member's name. Set before the Raft actor starts.</summary>
     public Func<bool> IsNameApplied { get; set; } = static () => false;
@@ -55,27 +39,20 @@ internal sealed class ServingTracker
     public DiskSpace Space { get; set; } = new();
 
     /// <summary>Whether this is the only voter that counts, so that its clients have nowhere else to go.</summary>
-    public bool IsAlone => _isAlone;
+    public bool IsAlone => _known.IsAlone;
 
     /// <summary>False if this member is alone, or knows that too many voters are down for any member to serve.</summary>
-    public bool MayOthersServe => !_isAlone && !_isQuorumDown;
+    public bool MayOthersServe => _known.MayOthersServe;
 
     /// <summary>
     /// Whether clients should give up their connections. A suspicion after a pause of this member is not enough: its
     /// peers are only slow to resend, and a client that dials again may bring back a session that had moved away.
     /// </summary>
-    public bool IsWorthLeaving => MayOthersServe && Verdict() is var verdict
-        && (verdict.Refuses || (!verdict.Serves && !_wasPaused));
+    public bool IsWorthLeaving => _known is { MayOthersServe: true } known
+        && known.ConditionWith(Space).VerdictOn(RequestClass.Growth) is var verdict
+        && (verdict.Refuses || (!verdict.Serves && !known.WasPaused));
 
-    private MemberCondition Condition
-    {
-        get
-        {
-            var isDiskFull = Space.IsFull && !Space.IsQuorumFull && !_isAlone;
-            var suspected = _isRemoved ? Outage.Removed : _suspected;
-            return new(_state, _outage, suspected, isDiskFull, isDiskFull && Space.IsLogFull);
-        }
-    }
+    private MemberCondition Condition => _known.ConditionWith(Space);
 
     /// <summary>By default, the verdict on readiness. It takes no lock, because every request reads it.</summary>
     public ServingVerdict Verdict(RequestClass request = RequestClass.Growth) => Condition.VerdictOn(request);
@@ -83,8 +60,15 @@ internal sealed class ServingTracker
     /// <summary>Called by the Raft actor after each turn.</summary>
     public void Observe(RaftState s)
     {
-        _isAlone = s.EffectiveVoters.IsSoleVoter(s.Id);
-        _isQuorumDown = s.Leader.IsNone && IsQuorumDown(s);
+        var (isAlone, isQuorumDown) = (s.EffectiveVoters.IsSoleVoter(s.Id), s.Leader.IsNone && IsQuorumDown(s));
+        if (_known is var known && (known.IsAlone, known.IsQuorumDown) != (isAlone, isQuorumDown))
+        {
+            lock (_gate)
+            {
+                _known = _known with { IsAlone = isAlone, IsQuorumDown = isQuorumDown };
+            }
+        }
+
         var observed = (IsReplayed: _observed.IsReplayed || ServingFacts.HasReplayed(s), HasLostData: ServingFacts.IsDataLost(s));
         if (observed == _observed)
         {
@@ -97,7 +81,7 @@ internal sealed class ServingTracker
         _observed = observed;
         lock (_gate)
         {
-            Set(_facts with { IsReplayed = observed.IsReplayed, HasLostData = observed.HasLostData, WasPublished = _facts.WasPublished || wasPublished });
+            Set(Facts with { IsReplayed = observed.IsReplayed, HasLostData = observed.HasLostData, WasPublished = Facts.WasPublished || wasPublished });
         }
     }
 
@@ -105,9 +89,14 @@ internal sealed class ServingTracker
     /// <param name="wasPaused">See <see cref="OutageMonitor.PausedFor"/>.</param>
     public void SetOutage(Outage outage, Outage suspected = Outage.None, bool wasPaused = false)
     {
-        _wasPaused = wasPaused;
-        _suspected = suspected;
-        _outage = outage;
+        if (_known is var known && (known.Outage, known.Suspected, known.WasPaused) != (outage, suspected, wasPaused))
+        {
+            lock (_gate)
+            {
+                _known = _known with { Outage = outage, Suspected = suspected, WasPaused = wasPaused };
+            }
+        }
+
         if (Condition is var condition && condition != _signalled)
         {
             _signalled = condition;
@@ -126,7 +115,7 @@ internal sealed class ServingTracker
     {
         lock (_gate)
         {
-            return _state == ServingState.Serving ? new(true) : (_serves = new()).Completion;
+            return State == ServingState.Serving ? new(true) : (_serves = new()).Completion;
         }
     }
 
@@ -135,19 +124,25 @@ internal sealed class ServingTracker
     {
         lock (_gate)
         {
-            Set(_facts with { IsPublished = true });
+            Set(Facts with { IsPublished = true });
         }
     }
 
     /// <summary>No leader will respond to this member again, although it has just heard from one.</summary>
-    public void Removed() => _isRemoved = true;
+    public void Removed()
+    {
+        lock (_gate)
+        {
+            _known = _known with { IsRemoved = true };
+        }
+    }
 
     /// <summary>The node is stopping, so a member that does not serve never will.</summary>
     public void Close()
     {
         lock (_gate)
         {
-            _isClosed = true;
+            _known = _known with { IsClosed = true };
             Signal();
         }
     }
@@ -188,28 +183,27 @@ internal sealed class ServingTracker
     {
         lock (_gate)
         {
-            return isWanted(_state) ? null
-                : _isClosed && _state != ServingState.Serving ? throw new EtcdException(EtcdError.Stopped)
+            return isWanted(State) ? null
+                : IsClosed && State != ServingState.Serving ? throw new EtcdException(EtcdError.Stopped)
                 : _changed.Task;
         }
     }
 
     private void Set(ServingFacts facts)
     {
-        _facts = facts;
-        if (facts.State != _state)
+        var before = State;
+        _known = _known with { Facts = facts, HasServed = HasServed || facts.State == ServingState.Serving };
+        if (State != before)
         {
-            _hasServed = _hasServed || facts.State == ServingState.Serving;
-            _state = facts.State;
             Signal();
         }
 
-        if (_state is ServingState.CatchingUp or ServingState.Serving)
+        if (State is ServingState.CatchingUp or ServingState.Serving)
         {
             _mayPublish.TryComplete(true);
         }
 
-        if (_state == ServingState.Serving)
+        if (State == ServingState.Serving)
         {
             _serves?.TryComplete(true);
         }
@@ -219,5 +213,37 @@ internal sealed class ServingTracker
     {
         _changed.SetResult();
         _changed = NewSignal();
+    }
+
+    private sealed record Known
+    {
+        public ServingFacts Facts { get; init; }
+
+        public bool HasServed { get; init; }
+
+        public Outage Outage { get; init; }
+
+        public Outage Suspected { get; init; }
+
+        public bool WasPaused { get; init; }
+
+        public bool IsAlone { get; init; }
+
+        public bool IsQuorumDown { get; init; }
+
+        public bool IsRemoved { get; init; }
+
+        public bool IsClosed { get; init; }
+
+        public ServingState State => Facts.State;
+
+        public bool MayOthersServe => !IsAlone && !IsQuorumDown;
+
+        public MemberCondition ConditionWith(DiskSpace space)
+        {
+            var isDiskFull = space.IsFull && !space.IsQuorumFull && !IsAlone;
+            var suspected = IsRemoved ? Outage.Removed : Suspected;
+            return new(State, Outage, suspected, isDiskFull, isDiskFull && space.IsLogFull);
+        }
     }
 }
