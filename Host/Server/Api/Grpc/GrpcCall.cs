@@ -55,9 +55,9 @@ internal sealed partial class GrpcCall : IRemoteCaller
     /// <summary>The budget of the client's connection; null for a call without one.</summary>
     public ClientAccount? Account { get; }
 
-    public SemaphoreSlim? Turns => Account?.Turns;
+    public SemaphoreSlim? Turns => Account?.Link.Turns;
 
-    string IRemoteCaller.ConnectionName => Account?.Name ?? string.Empty;
+    string IRemoteCaller.ConnectionName => Account?.Link.Name ?? string.Empty;
 
     bool IRemoteCaller.IsProbe => RequestHeaders.ContainsKey(CallOutcomes.Probe.Key);
 
@@ -203,7 +203,7 @@ internal sealed partial class GrpcCall : IRemoteCaller
         }
         else
         {
-            Account?.Abort?.Invoke();
+            Account?.Link.Abort?.Invoke();
         }
     }
 

@@ -19,7 +19,7 @@ internal static class LeaseFollowing
 
     public static async Task EndAsync(ServingTracker member, GrpcCall call, GrpcStatus status, CancellationToken ended)
     {
-        if (call.Account is not { } connection)
+        if (call.Account?.Link is not { } connection)
         {
             return;
         }

@@ -107,7 +107,7 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers, Servi
             else
             {
                 lapses.Renewed(id, ttl, holder);
-                call.Account?.Renewed(TimeSpan.FromSeconds(ttl));
+                call.Account?.Link.Renewed(TimeSpan.FromSeconds(ttl));
             }
 
             await call.RespondAndFlushAsync(new LeaseKeepAliveResponse { Header = header, ID = id.Value, TTL = ttl });

@@ -70,7 +70,7 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         var mayTryNextEndpoint = IsGoClient(call) && call.IsFirstAttempt;
         if (!closesItself && !mayTryNextEndpoint && node.Serving.IsWorthLeaving)
         {
-            call.Account?.AskToRedial();
+            call.Account?.Link.AskToRedial();
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed class SnapshotSpaceGuard : IAsyncDisposable
         if (_mustEnd)
         {
             // The client has read nothing since the last check, so it cannot be sent the error.
-            _call.Account?.Abort?.Invoke();
+            _call.Account?.Link.Abort?.Invoke();
         }
 
         // The sweeper frees the space of fewer deleted segments by copying them to memory.

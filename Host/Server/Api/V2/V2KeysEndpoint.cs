@@ -111,13 +111,13 @@ internal sealed class V2KeysEndpoint(
             RequestClass change = operation.Method == "DELETE" ? RequestClass.Write : RequestClass.Growth;
             if (node.Dismisses(isRead ? RequestClass.Read : change))
             {
-                call.Account?.Abort?.Invoke();
+                call.Account?.Link.Abort?.Invoke();
                 throw new EtcdException(EtcdError.NoSpace);
             }
 
             if (node.SendsElsewhere(isRead ? RequestClass.Read : change))
             {
-                call.Account?.AskToRedial();
+                call.Account?.Link.AskToRedial();
             }
 
             if (isRead)

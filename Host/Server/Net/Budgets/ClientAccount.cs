@@ -1,9 +1,5 @@
 using System.Net;
-using System.Net.Sockets;
 using ActorEtcd.Auth;
-using ActorEtcd.Client;
-using ActorEtcd.Persistence.Platform;
-using ActorEtcd.Requests;
 
 namespace ActorEtcd.Host.Server.Net.Budgets;
 
@@ -12,49 +8,24 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
 {
     private readonly Lock _gate = new();
     private readonly Tally _own = new();
-    private readonly TimeSpan _openedAt = budgets.Redials.Now;
-    private SemaphoreSlim? _turns;
     private volatile Tally? _ofUser;
     private volatile bool _isEvicted;
-    private volatile bool _isAskedToRedial;
     private bool _isClosed;
     private int _idleSeconds;
-    private long _shortestLeaseTicks = long.MaxValue;
 
     /// <summary>The client's address and port, for the log.</summary>
     public EndPoint? Remote => remote;
 
-    /// <inheritdoc cref="IRemoteCaller.ConnectionName"/>
-    public string Name => field ??= Guid.NewGuid().ToString();
+    public ClientLink Link { get; } = new(budgets.Redials);
 
     /// <summary>The first user who was identified on the connection.</summary>
     public Tenant? User { get; private set; }
 
-    /// <summary>Closes the connection immediately.</summary>
-    public Action? Abort { get; set; }
-
-    public Socket? Socket { get; set; }
-
-    /// <summary>
-    /// Whether the client has acknowledged nothing for half a second to about a minute. After that it counts as gone,
-    /// although TCP tries for a quarter of an hour.
-    /// </summary>
-    public bool IsSilent => Socket is { } socket && SocketOptions.UnansweredRepeats(socket) is >= 2 and <= 7;
-
-    /// <summary>Null until the protocol is known.</summary>
-    public IBudgetedConnection? Connection { get; set; }
-
     /// <summary>The connection is about to be closed, so nothing more may be buffered for it.</summary>
     public bool IsEvicted => _isEvicted;
 
-    /// <inheritdoc cref="IRemoteCaller.Turns"/>
-    public SemaphoreSlim Turns => LazyInitializer.EnsureInitialized(ref _turns, static () => new SemaphoreSlim(EtcdNode.LargeReadsMax));
-
     /// <summary>A size that fits into a share if little else is buffered.</summary>
     public long LargestBuffer => budgets.BufferedBytesMax / 4;
-
-    /// <summary>Of the leases that the connection has renewed; the maximum if there is none.</summary>
-    public TimeSpan ShortestLeaseTtl => new(Volatile.Read(ref _shortestLeaseTicks));
 
     public long this[ClientResource resource] => _own[resource];
 
@@ -90,7 +61,7 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
     public bool TryReclaim(long bytes)
     {
         // Their handlers release their part a moment later, and the member must have room for both until then.
-        bool isGranted = Connection?.EndStalledStreams() == true
+        bool isGranted = Link.Connection?.EndStalledStreams() == true
             && FairShare.Allows(
                 ClientResource.BufferedBytes,
                 budgets.BufferedBytesMax,
@@ -172,25 +143,7 @@ internal sealed class ClientAccount(ClientBudgets budgets, EndPoint? remote, Tal
         if (!Interlocked.Exchange(ref _isEvicted, true))
         {
             budgets.Report.Ended(reason, remote);
-            ThreadPool.UnsafeQueueUserWorkItem(static account => account.Abort?.Invoke(), this, preferLocal: false);
-        }
-    }
-
-    /// <summary>Makes the client dial again for its next call, as the <see cref="RedialPace"/> allows.</summary>
-    public void AskToRedial()
-    {
-        if (!_isAskedToRedial && budgets.Redials.TryTake(_openedAt))
-        {
-            _isAskedToRedial = true;
-            Connection?.Drain();
-        }
-    }
-
-    public void Renewed(TimeSpan ttl)
-    {
-        lock (_gate)
-        {
-            _shortestLeaseTicks = Math.Min(_shortestLeaseTicks, ttl.Ticks);
+            ThreadPool.UnsafeQueueUserWorkItem(static link => link.Abort?.Invoke(), Link, preferLocal: false);
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class ClientBudgets
 
     public RedialPace Redials { get; }
 
-    /// <summary>Called each second for a client that <see cref="ClientAccount.IsSilent"/>.</summary>
+    /// <summary>Called each second for a client that <see cref="ClientLink.IsSilent"/>.</summary>
     public Action<IPEndPoint>? OnSilent { get; init; }
 
     /// <summary>Opens an account for a new connection; null if the connection is refused.</summary>
@@ -124,13 +124,13 @@ internal sealed class ClientBudgets
         long excess = accounts.Length - (Limits.Connections * 3 / 4);
         foreach (ClientAccount account in accounts)
         {
-            account.Connection?.CheckDeadlines(deadlines);
+            account.Link.Connection?.CheckDeadlines(deadlines);
             bool isIdle = account.CountIdleSecond() > ClientDeadlines.Idle;
             if (isIdle && excess-- > 0)
             {
                 account.Evict(ClientEnding.Idle);
             }
-            else if (!isIdle && account is { Remote: IPEndPoint remote, IsSilent: true })
+            else if (!isIdle && account is { Remote: IPEndPoint remote, Link.IsSilent: true })
             {
                 OnSilent?.Invoke(remote);
             }

@@ -158,8 +158,8 @@ internal sealed class ClientPort : IAsyncDisposable
             }
 
             connection.Features.Set(account);
-            account.Abort = connection.Abort;
-            account.Socket = (connection as PolledConnection)?.Socket
+            account.Link.Abort = connection.Abort;
+            account.Link.Socket = (connection as PolledConnection)?.Socket
                 ?? connection.Features.Get<IConnectionSocketFeature>()?.Socket;
             protocol = connection is PolledConnection ? protocol : await FirstBytesAsync(connection, limit.Token);
             if (protocol != SniffedProtocol.Undecided)

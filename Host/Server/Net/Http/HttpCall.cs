@@ -80,7 +80,7 @@ internal sealed class HttpCall : IRemoteCaller
 
     internal IHttpConnectionFeature? Connection => _features.Get<IHttpConnectionFeature>();
 
-    SemaphoreSlim? IRemoteCaller.Turns => Account?.Turns;
+    SemaphoreSlim? IRemoteCaller.Turns => Account?.Link.Turns;
 
     CancellationToken IRemoteCaller.CancellationToken => Aborted;
 

@@ -47,9 +47,9 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         ClientAccount account = connection.Features.GetRequiredFeature<ClientAccount>();
         var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
         CancellationToken inputEnded = connection.ConnectionClosed;
-        using var halfClose = new HalfClose(account.Socket, inputEnded);
+        using var halfClose = new HalfClose(account.Link.Socket, inputEnded);
         var metered = new MeteredTransport(inner, account, lifetime, halfClose);
-        (connection.Transport, connection.ConnectionClosed, account.Connection) = (metered, halfClose.Left, metered);
+        (connection.Transport, connection.ConnectionClosed, account.Link.Connection) = (metered, halfClose.Left, metered);
         connection.Features.Set(metered);
         try
         {

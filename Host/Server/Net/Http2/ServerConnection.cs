@@ -60,7 +60,7 @@ internal sealed partial class ServerConnection : Http2Connection
     {
         try
         {
-            Account?.Connection = this;
+            Account?.Link.Connection = this;
             _isScreening = Dismissed is { IsEmpty: false };
 
             // SETTINGS must be the first frame, also if the server is already draining.

@@ -134,7 +134,7 @@ public sealed class ServingGuardSpec
         {
             OnRefusing = (call, refusal) =>
             {
-                connections.Add(call.Account!.Name);
+                connections.Add(call.Account!.Link.Name);
                 _clock.Jump(RedialPace.AgeMin * 2);
                 _guard.AskToRedial(call, refusal);
             },
@@ -319,8 +319,8 @@ public sealed class ServingGuardSpec
             .Single(route => route.Path.EndsWith($"/{name}", StringComparison.Ordinal));
         await using var server = await StartAsync(route, call =>
         {
-            call.Account!.Renewed(TimeSpan.FromMilliseconds(30));
-            call.Account.Renewed(TimeSpan.FromHours(1));
+            call.Account!.Link.Renewed(TimeSpan.FromMilliseconds(30));
+            call.Account.Link.Renewed(TimeSpan.FromHours(1));
             return WatchInto(Outage.Isolated)(call);
         });
         using var client = new GrpcTestClient(server.EndPoint);
@@ -339,7 +339,7 @@ public sealed class ServingGuardSpec
             raft.Health.Links.Dialed(CoreMember.Third, isPortClosed: true);
             _member.Observe(raft);
             _member.SetOutage(Outage.NoLeader);
-            call.Account!.Renewed(ttl);
+            call.Account!.Link.Renewed(ttl);
             var began = _clock.GetTimestamp();
             var ending = LeaseFollowing.EndAsync(_member, call, EtcdErrors.NoLeader, CancellationToken.None);
 
@@ -362,7 +362,7 @@ public sealed class ServingGuardSpec
         var (watching, healed) = (new TaskCompletionSource(), new TaskCompletionSource());
         await using var server = await StartAsync(Rpcs.Watch, async call =>
         {
-            call.Account!.Renewed(TimeSpan.FromHours(1));
+            call.Account!.Link.Renewed(TimeSpan.FromHours(1));
             watching.SetResult();
             await healed.Task.WaitAsync(call.CancellationToken);
             await HandleAsync(call);

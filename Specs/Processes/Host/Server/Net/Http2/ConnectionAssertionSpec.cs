@@ -55,7 +55,7 @@ public sealed class ConnectionAssertionSpec
         lock (Field<Lock>(connection, "_gate"))
         {
             // Otherwise the periodic check could discard the stream before the request takes it.
-            connection.Account!.Connection = null;
+            connection.Account!.Link.Connection = null;
             var pool = Field<StreamPool>(connection, "_pool");
             Field<Stack<ServerStream>>(pool, "_idle").Push(new ServerStream(connection, requests: null!));
         }
