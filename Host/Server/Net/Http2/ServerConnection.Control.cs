@@ -165,7 +165,7 @@ internal sealed partial class ServerConnection
         lock (_gate)
         {
             AppendGoAway(_lastAccepted, violation.Code, Encoding.UTF8.GetBytes(violation.Message));
-            _isSentAway = true;
+            _closing |= Closing.SentAway;
             mustSend = TakeSendLocked();
         }
 
@@ -186,7 +186,7 @@ internal sealed partial class ServerConnection
 
     private void PingOrLeave(bool isSilent)
     {
-        if (_closesWhenSent)
+        if (ClosesWhenSent)
         {
             _keepAlive.Stop();
             _bytes.Abort();
@@ -204,7 +204,7 @@ internal sealed partial class ServerConnection
             if (isSilent)
             {
                 AppendGoAway(_lastAccepted, Frames.ErrorNone, "keepalive ping not acked within timeout"u8);
-                _closesWhenSent = true;
+                _closing |= Closing.Silent;
             }
             else
             {

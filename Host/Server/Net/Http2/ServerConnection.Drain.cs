@@ -23,12 +23,6 @@ internal sealed partial class ServerConnection
 
         /// <summary>The final GOAWAY is queued. Open streams run to completion.</summary>
         Finishing,
-
-        /// <summary>
-        /// All responses are queued, and a half-close follows them. Input is discarded until the client closes, because a closed
-        /// socket would respond to it with a TCP reset, which drops the responses that are still in transit.
-        /// </summary>
-        Lingering,
     }
 
     private static ReadOnlySpan<byte> DrainPing => "draining"u8;
@@ -38,7 +32,7 @@ internal sealed partial class ServerConnection
         bool mustSend;
         lock (_gate)
         {
-            if (_drain != DrainState.None || _isEnded || _isSentAway || _closesWhenSent)
+            if (_drain != DrainState.None || _isEnded || IsClosing)
             {
                 return;
             }
@@ -68,7 +62,7 @@ internal sealed partial class ServerConnection
         bool mustSend;
         lock (_gate)
         {
-            if (_drain != DrainState.Announced || _isEnded || _isSentAway || _closesWhenSent)
+            if (_drain != DrainState.Announced || _isEnded || IsClosing)
             {
                 return;
             }

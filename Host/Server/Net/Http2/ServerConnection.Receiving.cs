@@ -34,7 +34,7 @@ internal sealed partial class ServerConnection
         while (await _bytes.ReceiveAsync(_input.AsMemory(count)) is > 0 and var received)
         {
             _keepAlive.Heard();
-            if (_drain == DrainState.Lingering)
+            if (IsClosingFor(Closing.Drained))
             {
                 count = 0;
                 continue;

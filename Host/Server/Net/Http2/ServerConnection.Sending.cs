@@ -37,13 +37,6 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
     private int _pongBytes;
     private bool _isHolding;
     private ITimer? _holdTimer;
-    private bool _closesWhenSent;
-
-    /// <summary>A GOAWAY for a protocol error is queued as the last frame.</summary>
-    private bool _isSentAway;
-
-    /// <summary>The output may end within a frame or a message, so none of it may be sent.</summary>
-    private bool _isTorn;
 
     /// <summary>The last bytes have been sent.</summary>
     private bool _hasSentLast;
@@ -65,7 +58,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
             }
 
             SendLocked(stream);
-            if (_isTorn)
+            if (IsClosingFor(Closing.Torn))
             {
                 throw new InsufficientMemoryException("the heap has no room for a response; closing its connection");
             }
@@ -116,7 +109,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
     // Resetting the stream would not do: the client's header table and windows may already differ from this side's.
     private void TearLocked()
     {
-        _isTorn = _closesWhenSent = true;
+        _closing |= Closing.Torn;
         SendSoonLocked();
     }
 
@@ -348,7 +341,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
     private bool TakeSendLocked()
     {
         ChargeOutputLocked();
-        bool hasNothingToSend = _filling.Count == 0 && !_closesWhenSent;
+        bool hasNothingToSend = _filling.Count == 0 && !ClosesWhenSent;
         if (_isTaking || _isSending || _isEnded || _hasSentLast || _isScreening || hasNothingToSend)
         {
             return false;
@@ -377,7 +370,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
                 {
                     _sending.Clear();
                     _blockedSeconds = 0;
-                    if (_windows.Waiting > 0 && !_isSentAway && !_closesWhenSent)
+                    if (_windows.Waiting > 0 && !IsClosing)
                     {
                         SendAwaitedLocked();
                         CloseIfDoneLocked();
@@ -385,10 +378,10 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
 
                     ChargeOutputLocked();
                     ReleaseBufferSpaceLocked();
-                    if (_filling.Count == 0 || _isEnded || _isTorn)
+                    if (_filling.Count == 0 || _isEnded || IsClosingFor(Closing.Torn))
                     {
                         _isSending = false;
-                        if (!_closesWhenSent && !_isSentAway)
+                        if (!IsClosing)
                         {
                             return;
                         }
@@ -416,7 +409,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
             _readerAwaitsBufferSpace = null;
         }
 
-        if (_isSentAway || _drain == DrainState.Lingering)
+        if (IsClosingFor(Closing.SentAway | Closing.Drained))
         {
             _bytes.EndOutput();
         }

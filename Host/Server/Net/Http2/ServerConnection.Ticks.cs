@@ -14,7 +14,6 @@ internal sealed partial class ServerConnection
 
     private ITimer? _tickTimer;
     private bool _isTickDue;
-    private bool _isTimedOut;
 
     private void NoteProgressLocked(bool isUnfinished)
     {
@@ -45,8 +44,8 @@ internal sealed partial class ServerConnection
             _isTickDue = false;
 
             // The GOAWAY of the previous tick could not be sent.
-            mustAbort = _isTimedOut && !_isEnded;
-            if (!_isEnded && !_isSentAway && !_closesWhenSent)
+            mustAbort = IsClosingFor(Closing.TimedOut) && !_isEnded;
+            if (!_isEnded && !IsClosing)
             {
                 ExpireHalfClosedLocked();
                 CheckInputLocked();
@@ -73,7 +72,7 @@ internal sealed partial class ServerConnection
         if (!_isReaderPaused && _timeouts.Tick(HasPeerSettings, HasSettingsAck) is var (error, reason))
         {
             AppendGoAway(_lastAccepted, error, Encoding.UTF8.GetBytes(reason));
-            _isTimedOut = _closesWhenSent = true;
+            _closing |= Closing.TimedOut;
         }
     }
 }

@@ -146,7 +146,7 @@ internal sealed partial class ServerConnection : Http2Connection
         ServerStream? stream;
         lock (_gate)
         {
-            if (_closesWhenSent || _drain >= DrainState.Finishing)
+            if (ClosesWhenSent || _drain == DrainState.Finishing)
             {
                 // After the final GOAWAY, the client retries this stream on another connection.
                 return;
@@ -241,10 +241,9 @@ internal sealed partial class ServerConnection : Http2Connection
 
     private void CloseIfDoneLocked()
     {
-        if (_drain == DrainState.Finishing && _streams.Count == 0 && !_closesWhenSent)
+        if (_drain == DrainState.Finishing && _streams.Count == 0 && !ClosesWhenSent)
         {
-            _drain = DrainState.Lingering;
-            _closesWhenSent = true;
+            _closing |= Closing.Drained;
         }
 
         if (_isEnded && _serving == 0)
@@ -260,7 +259,7 @@ internal sealed partial class ServerConnection : Http2Connection
         lock (_gate)
         {
             _isEnded = true;
-            SilenceBeforeLoss = _closesWhenSent ? null : _keepAlive.Silence;
+            SilenceBeforeLoss = ClosesWhenSent ? null : _keepAlive.Silence;
             _drainTimer?.Dispose();
             _tickTimer?.Dispose();
 
