@@ -1,5 +1,6 @@
 using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Client.Text;
+using ActorEtcd.Host.Client.Tls.Platform;
 
 namespace ActorEtcd.Host.Client.EtcdClient;
 
@@ -10,6 +11,8 @@ internal static class SrvEndpoints
     /// <param name="warn">Receives a warning for each insecure endpoint that is skipped.</param>
     public static IReadOnlyList<string> Find(string domain, string serviceName, bool acceptsInsecure, Action<string> warn)
     {
+        // For the random ids of the queries.
+        OpenSslLibrary.Require();
         string suffix = serviceName.Length == 0 ? "" : "-" + serviceName;
         var found = new List<string>();
         var failures = new List<string>();

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.SrvRecords;
 using ActorEtcd.Host.Client.Tls;
+using ActorEtcd.Host.Client.Tls.Platform;
 
 namespace ActorEtcd.Host.Tools.Proxy;
 
@@ -44,6 +45,8 @@ internal sealed class GatewayEndpoints(string domain, string serviceName, Action
 
     private List<SrvEntry> Ask(string service, List<string> failures)
     {
+        // For the random ids of the queries.
+        OpenSslLibrary.Require();
         var suffix = serviceName.Length > 0 ? "-" + serviceName : string.Empty;
         try
         {

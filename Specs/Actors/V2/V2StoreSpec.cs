@@ -34,7 +34,7 @@ public sealed class V2StoreSpec
     [InlineData("/1", V2ErrorCode.RootReadOnly, "/")]
     [InlineData("/1/file/x", V2ErrorCode.NotDirectory, "/1/file")]
     [InlineData("/1/dir", V2ErrorCode.NotFile, "/1/dir")]
-    public void Set_that_cannot_be_is_refused_with_its_cause_and_changes_nothing(string path, V2ErrorCode code, string cause)
+    internal void Set_that_cannot_be_is_refused_with_its_cause_and_changes_nothing(string path, V2ErrorCode code, string cause)
     {
         Done(Put("/1/file", "x"));
         Done(Put("/1/dir/below", "x"));

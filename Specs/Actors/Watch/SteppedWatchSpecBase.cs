@@ -21,7 +21,7 @@ public abstract class SteppedWatchSpecBase : LongTimeoutTestKit
         Stream = ActorOfAsTestActorRef<WatchStreamActor>(WatchStreamActor.Props(Hub, Views, Settings, Sink));
     }
 
-    protected WatchSettings Settings { get; }
+    private protected WatchSettings Settings { get; }
         = new(TimeSpan.FromMinutes(10), FragmentBytes) { CacheBytes = CacheBytes };
 
     protected IActorRef Hub { get; }

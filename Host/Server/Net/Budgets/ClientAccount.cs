@@ -1,5 +1,6 @@
 using System.Net;
 using ActorEtcd.Auth;
+using ActorEtcd.Requests;
 
 namespace ActorEtcd.Host.Server.Net.Budgets;
 

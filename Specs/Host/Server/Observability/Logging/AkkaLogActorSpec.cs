@@ -12,7 +12,7 @@ public sealed class AkkaLogActorSpec
     [InlineData("akka.etcd://etcd@1:1/system/endpointManager/endpointWriter-1", true, LogSeverity.Error)]
     [InlineData("akka://etcd/user/etcd/log", true, LogSeverity.Debug)]
     [InlineData("akka://etcd/system/akka.persistence.journal.etcd-wal", false, LogSeverity.Debug)]
-    public void Error_during_the_start_is_reported_only_of_a_system_actor_that_cannot_be_made(
+    internal void Error_during_the_start_is_reported_only_of_a_system_actor_that_cannot_be_made(
         string source, bool cannotBeMade, LogSeverity expected)
     {
         Exception cause = cannotBeMade

@@ -65,7 +65,7 @@ public sealed class ConnectionAssertionSpec
     {
         object listener = Field<IList>(Field<object>(server.Surface, "_listeners"), "_listeners")[0]!;
         var budgets = Field<ClientBudgets>(Field<IList>(listener, "_ports")[0]!, "_budgets");
-        return (ServerConnection)Assert.Single(Field<HashSet<ClientAccount>>(budgets, "_accounts")).Connection!;
+        return (ServerConnection)Assert.Single(Field<HashSet<ClientAccount>>(budgets, "_accounts")).Link.Connection!;
     }
 
     private static T Field<T>(object owner, string name)
