@@ -30,13 +30,15 @@ for runtime; do
   esac
 done
 
-# The native program contains the runtime, so users cannot patch it. NuGet does not mark the patches that fix security faults.
+# The native program contains the runtime, so users cannot patch it.
+# Every patch counts, because NuGet does not mark those that fix security faults.
 linked=$(dotnet msbuild "$root/Host" -getProperty:BundledNETCoreAppPackageVersion)
 for runtime; do
   newest=$(dotnet package search "Microsoft.NETCore.App.Runtime.NativeAOT.$runtime" --exact-match --format json |
     grep -oP "\"version\": *\"\K\Q${linked%.*}.\E[0-9]+(?=\")" | sort -V | tail -1) ||
     fail "cannot find the patches of .NET $linked for $runtime; check the access to the package source"
-  [ "$newest" = "$linked" ] || fail "this SDK links .NET $linked, but $runtime has the patch $newest; install the newest SDK"
+  [ "$newest" = "$linked" ] ||
+    fail "this SDK links .NET $linked, but $runtime has the patch $newest; install the newest SDK"
 done
 
 commit=$(git -C "$root" rev-parse HEAD)

@@ -12,7 +12,7 @@ internal sealed class ServingTracker
     private Pending<bool>? _serves;
     private TaskCompletionSource _changed = NewSignal();
 
-    /// <summary>Replaced under the gate and read without it, so a verdict never mixes the facts of two moments.</summary>
+    /// <summary>Replaced under the gate and read without it, so a verdict never mixes two moments.</summary>
     private volatile Known _known = new();
 
     // Owned by the Raft actor, so that a turn that changes nothing takes no lock.

@@ -97,7 +97,8 @@ internal static class ObjectCodec
 
     private static byte[] Compress(ReadOnlySpan<byte> content, int bodyOffset)
     {
-        var scratch = ArrayPool<byte>.Shared.Rent(checked((int)ZstandardEncoder.GetMaxCompressedLength(content.Length)));
+        var lengthMax = checked((int)ZstandardEncoder.GetMaxCompressedLength(content.Length));
+        var scratch = ArrayPool<byte>.Shared.Rent(lengthMax);
         if (!ZstandardEncoder.TryCompress(content, scratch, out var length, Quality, WindowLog2))
         {
             // The buffer is large enough for any content.

@@ -49,7 +49,8 @@ internal sealed class MeteredTransport : IDuplexPipe, IBudgetedConnection
         CancellationToken inputEnded = connection.ConnectionClosed;
         using var halfClose = new HalfClose(account.Link.Socket, inputEnded);
         var metered = new MeteredTransport(inner, account, lifetime, halfClose);
-        (connection.Transport, connection.ConnectionClosed, account.Link.Connection) = (metered, halfClose.Left, metered);
+        (connection.Transport, connection.ConnectionClosed) = (metered, halfClose.Left);
+        account.Link.Connection = metered;
         connection.Features.Set(metered);
         try
         {

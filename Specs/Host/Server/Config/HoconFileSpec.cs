@@ -17,7 +17,7 @@ public sealed class HoconFileSpec : IDisposable
     [InlineData("a = [[1], { b = [*] }]", "the '*' in line 1")]
     [InlineData("a = [${?HOME}]", "the '${' in line 1 must enclose a plain key")]
     [InlineData("include \"other.conf\"", "copy the settings of other.conf into this file")]
-    [InlineData("akka.etcd.gateway.pending-max = 5", "akka.etcd.gateway is not a setting; rename it to request-batcher")]
+    [InlineData("akka.etcd.gateway.pending-max = 5", "gateway is not a setting; rename it to request-batcher")]
     public void File_that_cannot_be_parsed_is_refused_with_the_cause(string text, string cause)
     {
         File.WriteAllText(_file, text);
