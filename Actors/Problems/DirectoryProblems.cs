@@ -11,10 +11,10 @@ internal static class DirectoryProblems
         "mount that volume or correct the link, then try again");
 
     public static Problem DataNearby(string dir, string otherDir) => new(
-        $"no data directory is set, and the default {dir} is empty, but there is data of this member in {otherDir}",
+        $"data directory {dir} is empty, but there is data of this member in {otherDir}",
         $"Start with --data-dir {ShellWord.Of(otherDir)} (data-dir in a YAML file). "
-            + $"To serve an empty store instead, give --data-dir {ShellWord.Of(dir)}")
-    { Cause = "`--name` has changed, or a configuration file has replaced `--data-dir` or `ETCD_DATA_DIR`" };
+            + $"To serve an empty store instead, move the folder member out of {otherDir}")
+    { Cause = "`--name` or `--data-dir` has changed, or a configuration file has replaced it" };
 
     public static Problem TooDeep(string dir, string? parent)
         => new(

@@ -89,10 +89,23 @@ internal static class JoinProblems
     };
 
     public static Problem Dialed(string dir, string peer) => new(
-        $"data directory {dir} is empty, but a running cluster lists this member: {peer} has dialed it",
+        $"data directory {dir} is empty, but a running cluster expects a member here: {peer} has dialed it",
         "Check --data-dir. To get that cluster's data, start with --initial-cluster-state=existing and all members in "
-            + "--initial-cluster. To found an empty cluster instead, stop that peer")
+            + "--initial-cluster. To found an empty cluster instead, stop that peer, or remove this member there and "
+            + "wait three minutes")
     { Cause = "The first member of a cluster that has grown was wiped, and its flags list only itself" };
+
+    public static Problem BackedUp(string dir, string url) => new(
+        $"data directory {dir} is empty, but the backup at {url} has a history of this cluster",
+        "Check --data-dir and its volume. If the data is lost, run: actor-etcd recover --from BACKUP_URL. "
+            + "To found an empty cluster instead, give it another --initial-cluster-token or backup URL")
+    { Cause = "All members were wiped, or their volumes are not mounted" };
+
+    public static Problem AloneBeforeDiscovery(DataPaths paths) => new(
+        $"data directory {paths.Data} holds a cluster of one, but the discovery token still waits for its members",
+        "To keep these keys, remove the discovery flags, and add the others with empty directories. "
+            + $"To give them up, {paths.MoveAway}")
+    { Cause = "The members first started alone" };
 
     public static Problem RanAlone(DataPaths paths, string url, string name, string urls) => new(
         $"data directory {paths.Data} holds a cluster of one, but the peer at {url} in --initial-cluster runs another "

@@ -21,16 +21,15 @@ internal sealed class BackupPlugin : IBackupPlugin
 
     private readonly BackupSettings _settings;
     private readonly BackupStatus _status;
-    private readonly ActorSystem _system;
     private readonly Action<LogLevel, string> _log;
     private readonly BackupArchive _archive;
     private (BackupUploader Uploader, IActorRef Actor)? _running;
     private TimeSpan _stopTimeout;
 
     /// <exception cref="ConfigException">The key file is unusable. An unreachable target does not fail the start.</exception>
-    public BackupPlugin(BackupSettings settings, BackupStatus status, ActorSystem system, Action<LogLevel, string> log)
+    public BackupPlugin(BackupSettings settings, BackupStatus status, Action<LogLevel, string> log)
     {
-        (_settings, _status, _system, _log) = (settings, status, system, log);
+        (_settings, _status, _log) = (settings, status, log);
         try
         {
             var key = settings.KeyFile is null ? null : BackupKey.Load(settings.KeyFile);
@@ -60,7 +59,25 @@ internal sealed class BackupPlugin : IBackupPlugin
         }
     }
 
-    public void Start(EtcdNode node, BackupFeed feed, StartupSettings startup, IReadOnlyList<string> clientUrls)
+    public async Task<bool> HasTimelineAsync(ulong clusterId, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(KeyCheckTimeout);
+        try
+        {
+            var directories = await _archive.ListDirectoriesAsync(deadline.Token).ConfigureAwait(false);
+            var prefix = ObjectNames.DirectoryPrefix(clusterId);
+            return directories.Any(directory => directory.StartsWith(prefix, StringComparison.Ordinal));
+        }
+        catch (Exception)
+        {
+            // The uploader reports what is wrong with the target, and the incident once it can read it.
+            return false;
+        }
+    }
+
+    public void Start(
+        ActorSystem system, EtcdNode node, BackupFeed feed, StartupSettings startup, IReadOnlyList<string> clientUrls)
     {
         if (_settings.Url.Bucket is null)
         {
@@ -70,13 +87,13 @@ internal sealed class BackupPlugin : IBackupPlugin
         // An embedded node stops within one phase of CoordinatedShutdown, which also has to drain its listeners.
         _stopTimeout = TimeSpan.FromSeconds(node.Settings.HasClusterOfMembers ? 4 : 2);
         var marker = Path.GetFullPath(Path.Combine(startup.DataDirectory, "member", TargetMarker.FileName));
-        var source = new NodeSource(node, feed, startup, clientUrls, _system);
+        var source = new NodeSource(node, feed, startup, clientUrls, system);
         var uploader = new BackupUploader(new BackupContext(_archive, source, _status, _settings.Retention, _log)
         {
             Host = Environment.MachineName,
             Marker = new TargetMarker(marker, _settings.Url),
         });
-        _running = (uploader, ((ExtendedActorSystem)_system).SystemActorOf(BackupActor.Props(uploader), $"etcd-backup-{ObjectNames.NewId()}"));
+        _running = (uploader, ((ExtendedActorSystem)system).SystemActorOf(BackupActor.Props(uploader), $"etcd-backup-{ObjectNames.NewId()}"));
         feed.OnBurst = () => _running.Value.Actor.Tell(new BackupActor.Burst(), ActorRefs.NoSender);
     }
 

@@ -19,6 +19,20 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
 
     public BackupStatus Status { get; } = new(TimeProvider.System);
 
+    /// <inheritdoc cref="MemberLifecycle.FindBackup"/>
+    public static async Task<string?> FindAsync(BackupSettings? backup, ulong clusterId, CancellationToken cancellation)
+    {
+        if (backup is null)
+        {
+            return null;
+        }
+
+        var plugin = Load(backup, new BackupStatus(TimeProvider.System), static (_, _) => { });
+        var hasTimeline = await plugin.HasTimelineAsync(clusterId, cancellation).ConfigureAwait(false);
+        await plugin.StopAsync(isGraceful: false).ConfigureAwait(false);
+        return hasTimeline ? backup.Url.ToString() : null;
+    }
+
     public Task PrepareAsync(ulong clusterId, string dataDirectory, CancellationToken cancellation)
     {
         if (settings is null)
@@ -32,10 +46,7 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
             log(LogLevel.WarningLevel, $"backup: {settings.Url} is inside the data directory and would be lost with it; choose another disk");
         }
 
-        var type = Type.GetType(settings.PluginClass) ?? throw new ConfigurationException(
-            $"continuous backup needs the class {settings.PluginClass}; add the package ActorEtcd.Backup");
-        const BindingFlags Flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;
-        _plugin = (IBackupPlugin)Activator.CreateInstance(type, Flags, binder: null, [settings, Status, system, log], culture: null)!;
+        _plugin = Load(settings, Status, log);
         return _plugin.CheckKeyAsync(clusterId, cancellation);
     }
 
@@ -52,7 +63,15 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
     }
 
     public void Start(EtcdNode node, StartupSettings startup, IReadOnlyList<string> clientUrls) =>
-        _plugin?.Start(node, node.Settings.Apply.BackupFeed!, startup, clientUrls);
+        _plugin?.Start(system, node, node.Settings.Apply.BackupFeed!, startup, clientUrls);
 
     public Task StopAsync(bool isGraceful) => _plugin?.StopAsync(isGraceful) ?? Task.CompletedTask;
+
+    private static IBackupPlugin Load(BackupSettings settings, BackupStatus status, Action<LogLevel, string> log)
+    {
+        var type = Type.GetType(settings.PluginClass) ?? throw new ConfigurationException(
+            $"continuous backup needs the class {settings.PluginClass}; add the package ActorEtcd.Backup");
+        const BindingFlags Flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;
+        return (IBackupPlugin)Activator.CreateInstance(type, Flags, null, [settings, status, log], culture: null)!;
+    }
 }

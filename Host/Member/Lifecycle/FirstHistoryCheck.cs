@@ -27,6 +27,10 @@ internal static class FirstHistoryCheck
             StartDecision.Bootstrap when caller is not null => JoinProblems.Dialed(paths.Data, caller),
             StartDecision.Bootstrap first when Array.Find(listed, peer => RunsAlone(peer, first)) is { } peer
                 => JoinProblems.PeerRunsAlone(peer.Url, settings.Name, urls),
+
+            // Founders that have started earlier may have begun that backup.
+            StartDecision.Bootstrap first when evidence.Backup is { } url && !listed.Any(peer => IsOf(peer, first))
+                => JoinProblems.BackedUp(paths.Data, url),
             StartDecision.Restart when caller is not null => JoinProblems.RestoredAlone(paths, caller),
             StartDecision.Restart when Array.Find(listed, peer => IsRival(peer, state)) is { } peer
                 => JoinProblems.RanAlone(paths, peer.Url, settings.Name, urls),
@@ -34,7 +38,8 @@ internal static class FirstHistoryCheck
         };
 
         // Entry scripts take that flag as the sign to empty the directory and join, so a member with data never has it.
-        var isOtherCluster = decision is StartDecision.Bootstrap && evidence.OwnData is null;
+        var isOtherCluster = decision is StartDecision.Bootstrap && evidence.OwnData is null
+            && (evidence.Backup is null || caller is not null);
         return problem is null ? null : new(problem) { IsOtherCluster = isOtherCluster };
     }
 
@@ -65,7 +70,10 @@ internal static class FirstHistoryCheck
         settings.InitialCluster.Any(member => member.Key != settings.Name && member.Value.Contains(peer.Url));
 
     private static bool RunsAlone(PeerMemberList peer, StartDecision.Bootstrap first) =>
-        peer.Members.Length == 1 && peer.ClusterId != first.Members.ClusterId;
+        peer.Members.Length == 1 && !IsOf(peer, first);
+
+    private static bool IsOf(PeerMemberList peer, StartDecision.Bootstrap first) =>
+        peer.ClusterId == first.Members.ClusterId;
 
     // Members that first ran with the default peer URL have the same member id and cluster id.
     private static bool IsRival(PeerMemberList peer, DirectoryState state) => state.WasAlwaysAlone

@@ -44,6 +44,9 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     /// <summary>The <see cref="PeerMemberList.Instance"/> of its own responses; null if it gives none yet.</summary>
     public string? Instance { get; init; }
 
+    /// <summary>The backup's URL if it has a history of the cluster with that id; otherwise null.</summary>
+    public Func<ulong, CancellationToken, Task<string?>>? FindBackup { get; init; }
+
     /// <summary>For a directory that holds a snapshot, or etcd's restore of one.</summary>
     public long RevisionBump { get; init; } = BumpRequest.DefaultAmount;
 
@@ -252,15 +255,24 @@ internal sealed class MemberLifecycle(StartupSettings settings)
         var isEmpty = state.Condition == DirectoryCondition.Empty;
         var evidence = new StartEvidence(isEmpty ? NearbyData.Find(settings) : null);
         var decision = StartDecider.Decide(settings, state, responses, Resolve, evidence);
-        if (!FirstHistoryCheck.AwaitsCallers(settings, state, decision) || FreeListeners() is not [_, ..] listeners)
+        if (FirstHistoryCheck.AwaitsCallers(settings, state, decision) && FreeListeners() is [_, ..] listeners)
         {
-            return decision;
+            Log(LogLevel.InfoLevel, "listening for the members of an earlier cluster before founding a new one");
+            var caller = PeerCaller.AwaitAsync(listeners, Tls, CallerTimeout, Time, cancellation);
+            evidence = evidence with { Caller = await caller.ConfigureAwait(false) };
         }
 
-        Log(LogLevel.InfoLevel, "listening for the members of an earlier cluster before founding a new one");
-        var caller = await PeerCaller.AwaitAsync(listeners, Tls, CallerTimeout, Time, cancellation)
-            .ConfigureAwait(false);
-        return StartDecider.Decide(settings, state, responses, Resolve, evidence with { Caller = caller });
+        if (decision is StartDecision.Bootstrap first && FindBackup?.Invoke(first.Members.ClusterId, cancellation)
+            is { } finding && await finding.ConfigureAwait(false) is { } url)
+        {
+            // The other founders may have begun it after they were asked.
+            responses = await AskPeersAsync(state, timeout, cancellation).ConfigureAwait(false);
+            evidence = evidence with { Backup = url };
+        }
+
+        return evidence is { Caller: null, Backup: null }
+            ? decision
+            : StartDecider.Decide(settings, state, responses, Resolve, evidence);
 
         IPAddress[] Resolve(string host) =>
             addresses.TryGetValue(host, out var known) ? known : addresses[host] = PeerUrls.Resolve(host);

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
@@ -7,38 +8,49 @@ using ActorEtcd.Wire;
 namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
-/// Finds the data of a member whose default data directory is empty, because its name has changed or a configuration
-/// file has discarded its <c>--data-dir</c>. A directory that was renamed, or that a process uses, does not count.
+/// Finds the data of a member whose directory is empty after one edit of its settings: a new name, a path that is one
+/// level off, or a configuration file. A directory that was renamed, or that a process uses, does not count.
 /// </summary>
 internal static class NearbyData
 {
     private const string Suffix = ".etcd";
+    private const StringComparison Ordinal = StringComparison.Ordinal;
 
-    /// <returns>Null if there is none, or the data directory was given.</returns>
+    /// <returns>Null if there is none.</returns>
     public static string? Find(StartupSettings settings)
     {
-        if (!settings.HasDefaultDataDirectory)
-        {
-            return null;
-        }
-
         var (data, discarded) = (settings.DataDirectory, settings.DiscardedDataDirectory);
         var parent = Path.GetDirectoryName(data) ?? data;
-        string[] candidates = [discarded ?? parent, parent, .. DefaultsIn(parent), .. DefaultsIn(data)];
+        var isDefault = settings.HasDefaultDataDirectory;
+        string[] candidates = [discarded ?? parent, parent, .. DirectoriesIn(parent), .. DirectoriesIn(data)];
         return candidates.Except([data]).FirstOrDefault(path => IsUnusedWith(path, (name, urls) =>
-            path == discarded
-            || ((path == parent || Path.GetFileName(path) == name + Suffix) && IsOwn(urls))));
+            (isDefault && path == discarded)
+            || (IsWhereItWas(path, name) && (IsOwn(urls) || (isDefault && path != parent && HasMoved(urls))))));
+
+        bool IsWhereItWas(string path, string name)
+        {
+            var isNamed = Path.GetFileName(path) is var last && (last == name + Suffix || last is "default");
+            var renamed = Path.Combine(parent, Path.GetFileName(data).Replace(settings.Name, name, Ordinal));
+            return path == discarded
+                || (isDefault && (path == parent || isNamed))
+                || (Path.GetDirectoryName(path) == data ? isNamed : path == renamed);
+        }
 
         // As text: a changed name leaves the URLs as they are, and a first try at localhost is not a later member at
         // 127.0.0.1.
         bool IsOwn(IEnumerable<string> urls) => urls.Intersect(settings.GivenPeerUrls()).Any();
+
+        // A new host name changes both the name and the URL. Another member on this machine would have another port.
+        bool HasMoved(IEnumerable<string> urls) => settings.InitialCluster.Count == 1
+            && urls.Select(PeerUrl.Parse).Any(url => url is { Host: not "localhost", Port: var port }
+                && settings.GivenPeerUrls().Any(own => PeerUrl.Parse(own)?.Port == port));
     }
 
-    private static string[] DefaultsIn(string path)
+    private static string[] DirectoriesIn(string path)
     {
         try
         {
-            return [.. Directory.EnumerateDirectories(path, $"*{Suffix}").Order(StringComparer.Ordinal)];
+            return [.. Directory.EnumerateDirectories(path).Order(StringComparer.Ordinal)];
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

@@ -178,6 +178,7 @@ internal sealed class MemberRuntime : ILaunchOwner, IFatalHandler, IAsyncDisposa
             Files = settings.Files,
             Instance = instance,
             FreeListeners = () => instance is null ? MemberTransport.FirstListenersOf(settings) : [],
+            FindBackup = (cluster, cancellation) => MemberBackup.FindAsync(settings.Backup, cluster, cancellation),
             Log = (level, message) => log(level, message),
         };
 

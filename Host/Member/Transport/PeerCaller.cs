@@ -12,6 +12,8 @@ internal sealed record PeerCaller(ulong ClusterId, MemberId Id, IPAddress? Addre
     private static readonly PeerTransportSettings HandshakesOnly = new(
         FrameBytesMax: 0, WaitingBytesMax: 0, TimeSpan.FromSeconds(5), HandshakesMax: 64, BytesPerSecondMax: 0);
 
+    private static readonly PeerCaller OfEtcd = new(0, MemberId.None, Address: null);
+
     /// <summary>Listens before the member has an identity. Callers pass the same TLS checks as later.</summary>
     /// <returns>The first caller; null if there was none within the time.</returns>
     /// <exception cref="System.Net.Sockets.SocketException">An address cannot be used.</exception>
@@ -30,6 +32,7 @@ internal sealed record PeerCaller(ulong ClusterId, MemberId Id, IPAddress? Addre
             Peers = new PeerBook(MemberTable.Of(0, [])),
             Listen = places,
             Tls = tls,
+            Http = (_, start) => Read(start.Span),
         };
         var listener = new PeerListener(setup, HandshakesOnly, NoLogger.Instance, new LogBackoff(time), Accept);
         try
@@ -46,6 +49,9 @@ internal sealed record PeerCaller(ulong ClusterId, MemberId Id, IPAddress? Addre
             listener.Stop();
         }
 
+        void Read(ReadOnlySpan<byte> start)
+            => _ = start.StartsWith(PeerListener.EtcdRequest) && first.TrySetResult(OfEtcd);
+
         void Accept(IncomingHandshake call)
         {
             var address = (ListenSocket.Unmapped(call.Link.Socket.RemoteEndPoint) as IPEndPoint)?.Address;
@@ -56,6 +62,7 @@ internal sealed record PeerCaller(ulong ClusterId, MemberId Id, IPAddress? Addre
         }
     }
 
-    public override string ToString() =>
-        $"member {Id} of cluster {ClusterId:x} at {Address?.ToString() ?? "this machine"}";
+    public override string ToString() => this == OfEtcd
+        ? "a member of etcd"
+        : $"member {Id} of cluster {ClusterId:x} at {Address?.ToString() ?? "this machine"}";
 }

@@ -24,7 +24,7 @@ internal sealed class PeerListener(
     private volatile bool _isStopping;
 
     /// <summary>How the requests begin with which a member of etcd dials its peers. Every HTTP request is longer.</summary>
-    private static ReadOnlySpan<byte> EtcdRequest => "GET /raft/"u8;
+    public static ReadOnlySpan<byte> EtcdRequest => "GET /raft/"u8;
 
     /// <summary>Called for each rejected connection, also if it is not logged.</summary>
     public Action? OnRejected { get; init; }

@@ -80,7 +80,10 @@ internal static class ConfigFile
     /// <returns>The file's settings as flag values.</returns>
     /// <exception cref="ConfigException">The file cannot be read, is not valid YAML, or a field has the wrong type.</exception>
     public static Dictionary<string, string> Read(
-        string path, IReadOnlyDictionary<string, FlagDefinition> flags, Action<string> warn)
+        string path,
+        IReadOnlyDictionary<string, FlagDefinition> flags,
+        Dictionary<string, string> misspelled,
+        Action<string> warn)
     {
         var given = new Dictionary<string, string>();
         var root = YamlFile.Read(path);
@@ -102,6 +105,12 @@ internal static class ConfigFile
             else
             {
                 RefuseProtection(path, field, flags);
+                if (field.Value is YamlScalar { IsNothing: false } scalar
+                    && flags.Keys.FirstOrDefault(one => AreAlike(key, one)) is { } meant)
+                {
+                    misspelled[meant] = scalar.Text;
+                }
+
                 warn($"{path}: line {field.Line}: the field {key} is unknown and ignored");
             }
         }

@@ -61,7 +61,8 @@ internal static class FlagParser
             : environment.GetValueOrDefault(definitions[ConfigFileFlag].EnvironmentVariable);
         if (!string.IsNullOrEmpty(file))
         {
-            var fromFile = ConfigFile.Read(file, definitions, warn);
+            var discarded = new Dictionary<string, string>();
+            var fromFile = ConfigFile.Read(file, definitions, discarded, warn);
             var isEmpty = fromFile.Count == 0;
             var lacksDataDirectory = LacksDataDirectory(fromFile);
             Settle(definitions, fromFile, warn);
@@ -78,24 +79,26 @@ internal static class FlagParser
                         throw Protections.Refusal(flag.Name, reason);
                     }
 
+                    discarded[flag.Name] = value;
                     warn($"--{flag.Name} has no effect: {reason}");
                 }
             }
 
+            RefuseFormerAuthorities(fromFile, environment);
             ResolveInVolume(fromFile, environment);
             return new FlagValues(definitions, fromFile)
             {
                 File = file,
                 HasEmptyFile = isEmpty,
                 HasDefaultDataDirectory = lacksDataDirectory,
-                DiscardedDataDirectory = given.GetValueOrDefault("data-dir")
-                    ?? environment.GetValueOrDefault("ETCD_DATA_DIR"),
+                Discarded = discarded,
             };
         }
 
         ParseEnvironment(definitions, environment, given, warn);
         OldSpellings.Translate(given);
         Settle(definitions, given, warn);
+        RefuseFormerAuthorities(given, environment);
         var isDefault = LacksDataDirectory(given);
         DefaultToVolume(given, environment.GetValueOrDefault(VolumeVariable));
         ResolveInVolume(given, environment);
@@ -137,6 +140,22 @@ internal static class FlagParser
 
     private static bool IsReplacedByFile(FlagDefinition flag)
         => flag.Name != ConfigFileFlag && !SpecialVariables.Contains(flag.EnvironmentVariable);
+
+    // Until etcd 3.3, these variables demanded certificates. Clients use them too, so they cannot just count again.
+    private static void RefuseFormerAuthorities(
+        Dictionary<string, string> settings, IReadOnlyDictionary<string, string> environment)
+    {
+        foreach (var (variable, side) in new[] { ("ETCD_CA_FILE", ""), ("ETCD_PEER_CA_FILE", "peer-") })
+        {
+            if (environment.GetValueOrDefault(variable) is { Length: > 0 }
+                && settings.GetValueOrDefault($"{side}cert-file") is { Length: > 0 }
+                && string.IsNullOrEmpty(settings.GetValueOrDefault($"{side}trusted-ca-file")))
+            {
+                throw new ConfigException($"{variable} would not be enforced: set --{side}trusted-ca-file and "
+                    + $"--{side}client-cert-auth, or unset that variable if it is meant for a client");
+            }
+        }
+    }
 
     private static bool LacksDataDirectory(Dictionary<string, string> settings)
         => string.IsNullOrEmpty(settings.GetValueOrDefault("data-dir"));

@@ -22,8 +22,8 @@ internal sealed class FlagValues
     /// <summary>Whether no setting that is in effect names a data directory.</summary>
     internal bool HasDefaultDataDirectory { get; init; }
 
-    /// <summary>That of the command line or the environment, if <see cref="File"/> has replaced those.</summary>
-    internal string? DiscardedDataDirectory { get; init; }
+    /// <summary>Values without effect, by flag: those that <see cref="File"/> has replaced, or misspells.</summary>
+    internal IReadOnlyDictionary<string, string> Discarded { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Whether <see cref="File"/> has no setting that counts.</summary>
     internal bool HasEmptyFile { get; init; }

@@ -37,6 +37,15 @@ internal sealed class DiscoveryProtocol(IRegistry registry, LogWriter log, TimeP
     /// <exception cref="ConfigException">The cluster size is missing or invalid, or the registrations are invalid.</exception>
     public Task<ImmutableArray<InitialMember>> GetClusterAsync(CancellationToken cancellation) => CompleteAsync(id: null, cancellation);
 
+    /// <summary>Neither registers nor waits.</summary>
+    /// <returns>Null while the cluster is not complete.</returns>
+    /// <exception cref="ConfigException">The cluster size is missing or invalid.</exception>
+    public async Task<ImmutableArray<InitialMember>?> FindClusterAsync(CancellationToken cancellation)
+    {
+        var (size, found, _) = await ReadAsync(cancellation);
+        return found.Count >= size ? ClusterOf(found, size) : size == 1 ? [] : null;
+    }
+
     private async Task<ImmutableArray<InitialMember>> CompleteAsync(string? id, CancellationToken cancellation)
     {
         while (true)

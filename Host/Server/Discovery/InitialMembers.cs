@@ -1,23 +1,36 @@
 using System.Collections.Immutable;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
+using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Server.Config;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.DataDir;
+using ActorEtcd.Persistence.Files;
+using ActorEtcd.Problems;
+using ActorEtcd.Wire;
 
 namespace ActorEtcd.Host.Server.Discovery;
 
-/// <summary>Discovers the initial cluster, through DNS or a discovery service, for a member that has no data yet.</summary>
+/// <summary>Discovers the initial cluster, through DNS or a discovery service, for a member without data or peers.</summary>
 internal static class InitialMembers
 {
+    private static readonly TimeSpan RivalsTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>Returns the options with the discovered initial cluster and cluster token.</summary>
     /// <exception cref="ClusterFullException">The cluster has reached its size without this member.</exception>
     /// <exception cref="ConfigException">Discovery failed.</exception>
     public static async Task<ServerOptions> FindAsync(ServerOptions options, LogWriter log, CancellationToken cancellation)
     {
-        if (options.Discovery is not { } discovery || HasData(options.DataDirectory))
+        if (options.Discovery is not { } discovery)
         {
             return options;
+        }
+
+        if (HasData(options.DataDirectory))
+        {
+            return !options.ForceNewCluster && WasAlwaysAlone(options.DataDirectory)
+                ? await WithRivalsAsync(options, discovery, log, cancellation)
+                : options;
         }
 
         if (discovery.SrvDomain is { } domain)
@@ -51,6 +64,47 @@ internal static class InitialMembers
                 {
                     return await new DiscoveryProtocol(registry, log, TimeProvider.System).GetClusterAsync(cancellation);
                 }
+        }
+    }
+
+    // The start then refuses if one of those members runs another cluster. A discovery that fails is no evidence.
+    private static async Task<ServerOptions> WithRivalsAsync(
+        ServerOptions options, DiscoveryOptions discovery, LogWriter log, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(RivalsTimeout);
+        ImmutableArray<InitialMember>? found;
+        try
+        {
+            await using var registry = discovery.SrvDomain is null ? Open(discovery) : null;
+            found = registry is null
+                ? SrvMembers.Find(discovery.SrvDomain!, discovery.SrvName, options.Name, options.AdvertisePeerUrls)
+                : await new DiscoveryProtocol(registry, log, TimeProvider.System).FindClusterAsync(limit.Token);
+        }
+        catch (Exception failure) when (failure is ConfigException or OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return options;
+        }
+
+        var paths = new DataPaths(options.DataDirectory, options.WalDirectory);
+        return found is not { } members ? throw new ConfigException(JoinProblems.AloneBeforeDiscovery(paths).Line)
+            : members.Length > 1 ? options with { InitialCluster = members }
+            : options;
+    }
+
+    private static bool WasAlwaysAlone(string dataDirectory)
+    {
+        try
+        {
+            var file = File.ReadAllBytes(Path.Combine(dataDirectory, "member", MembersFile.FileName));
+            return ForcedStartCheck.MemberIdsOf(MembersFile.Decode(file).Known) == 1;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or DataDirException
+            or MalformedMessageException)
+        {
+            // The start reports what is wrong with the directory.
+            return false;
         }
     }
 

@@ -9,13 +9,22 @@ namespace ActorEtcd.Host.Server.Startup;
 /// <summary>Translates a server's flags into the lifecycle's settings.</summary>
 internal static class ServerStartup
 {
+    /// <summary>Without one of these, a first start would found another cluster than the one that was meant.</summary>
+    private static readonly string[] ChoosesCluster =
+    [
+        "initial-cluster", "initial-cluster-state", "discovery", "discovery-srv", "discovery-token", "standby-of",
+    ];
+
     public static StartupSettings SettingsOf(ServerOptions options) => new()
     {
         DataDirectory = options.DataDirectory,
         HasDefaultDataDirectory = options.Flags?.HasDefaultDataDirectory == true,
-        DiscardedDataDirectory = options.Flags?.DiscardedDataDirectory is { Length: > 0 } discarded
-            ? DurableFiles.FullPath(discarded)
-            : null,
+        DiscardedDataDirectory = options.Flags?.Discarded switch
+        {
+            { } lost when lost.TryGetValue("data-dir", out var path) => DurableFiles.FullPath(path),
+            { } lost when lost.TryGetValue("name", out var name) => DurableFiles.FullPath($"{name}.etcd"),
+            _ => null,
+        },
         WalDirectory = options.WalDirectory,
         Name = options.Name,
         PeerUrls = TextsOf(options.AdvertisePeerUrls),
@@ -48,6 +57,14 @@ internal static class ServerStartup
             throw new ConfigException(
                 $"{file} has no settings, so this member would begin an empty store without auth in "
                 + $"{options.DataDirectory}; restore the file, or set data-dir in it");
+        }
+
+        if (options.Flags is { } flags
+            && Array.Find(ChoosesCluster, name => flags.Discarded.ContainsKey(name) && !flags.IsGiven(name)) is { } lost)
+        {
+            throw new ConfigException(
+                $"--{lost} is given, but only {flags.File} counts, so this member would found another cluster; "
+                + $"set {lost} in that file, or remove it");
         }
 
         _ = options.IsJoining ? ServerOptionsReader.CheckJoin(options) : ServerOptionsReader.CheckBootstrap(options);

@@ -110,7 +110,6 @@ public sealed class FirstHistorySpec : IDisposable
     [Theory]
     [InlineData("etcd/a.etcd", "etcd/new.etcd")]
     [InlineData("etcd", "etcd/a.etcd")]
-    [InlineData("etcd/a.etcd", "etcd")]
     public async Task Default_directory_beside_own_data_is_refused_and_a_given_one_is_not(string existing, string empty)
     {
         await _rig.StartAsync(In(existing));
@@ -119,6 +118,58 @@ public sealed class FirstHistorySpec : IDisposable
 
         Assert.Contains($"--data-dir {_rig.PathOf(existing)} ", refusal, StringComparison.Ordinal);
         Assert.True((await _rig.StartAsync(In(empty) with { HasDefaultDataDirectory = false })).IsNew);
+    }
+
+    [Theory]
+    [InlineData("etcd/a.etcd", "etcd")]
+    [InlineData("etcd/default", "etcd")]
+    [InlineData("etcd/a.etcd", "etcd/new.etcd")]
+    [InlineData("etcd/a", "etcd/new")]
+    [InlineData("discarded", "other")]
+    public async Task Given_directory_is_refused_if_one_edit_leads_there_from_own_data(string existing, string empty)
+    {
+        await _rig.StartAsync(In(existing));
+        var edited = Renamed(In(empty), _rig.Alone.PeerUrls[0]) with
+        {
+            HasDefaultDataDirectory = false,
+            DiscardedDataDirectory = _rig.PathOf("discarded"),
+        };
+
+        Assert.Contains(_rig.PathOf(existing), await _rig.RefusalAsync(edited), StringComparison.Ordinal);
+        Directory.Move(_rig.PathOf($"{existing}/member"), _rig.PathOf("away"));
+        Assert.True((await _rig.StartAsync(edited)).IsNew);
+    }
+
+    [Fact]
+    public async Task Default_directory_is_refused_after_a_new_host_name_has_changed_the_name_and_the_url()
+    {
+        await _rig.StartAsync(In("etcd/a.etcd"));
+        var url = _rig.Alone.PeerUrls[0].Replace("127.0.0.1", "127.0.0.2", StringComparison.Ordinal);
+
+        Assert.Contains("a.etcd", await _rig.RefusalAsync(Renamed(In("etcd/new.etcd"), url)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Founder_that_a_member_of_etcd_dials_refuses()
+    {
+        var starting = Listening(AloneAt(RemoteUrl), new FakeTimeProvider()).StartAsync();
+        using var caller = new TcpClient();
+        await caller.ConnectAsync(_port);
+        await caller.GetStream().WriteAsync("GET /raft/stream/message/1 HTTP/1.1\r\n\r\n"u8.ToArray());
+
+        var refusal = await Assert.ThrowsAsync<StartRefusedException>(() => starting.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Contains("a member of etcd has dialed", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Founder_whose_backup_has_a_history_of_its_cluster_refuses()
+    {
+        var lifecycle = new MemberLifecycle(_rig.Three) { FindBackup = static (_, _) => Task.FromResult<string?>("url") };
+
+        var refusal = await Assert.ThrowsAsync<StartRefusedException>(() => lifecycle.StartAsync());
+
+        Assert.Contains("the backup at url has a history", refusal.Message, StringComparison.Ordinal);
+        Assert.False(refusal.IsOtherCluster);
     }
 
     [Fact]
@@ -170,6 +221,13 @@ public sealed class FirstHistorySpec : IDisposable
         string? WarningOf(StartupSettings settings, MemberTable known) => ForcedStartCheck.FormerAddress(
             settings, new(DirectoryCondition.Intact) { Self = _rig.Self, Known = known })?.Line;
     }
+
+    private static StartupSettings Renamed(StartupSettings settings, string url) => settings with
+    {
+        Name = "new",
+        PeerUrls = [url],
+        InitialCluster = new Dictionary<string, ImmutableArray<string>> { ["new"] = [url] },
+    };
 
     private StartupSettings In(string directory)
         => _rig.Alone with { DataDirectory = _rig.PathOf(directory), HasDefaultDataDirectory = true };

@@ -25,6 +25,7 @@ public sealed class StartOracleSpec(ITestOutputHelper output)
     [InlineData(nameof(StartSite.Blindness.Callers))]
     [InlineData(nameof(StartSite.Blindness.NearbyData))]
     [InlineData(nameof(StartSite.Blindness.LonePeers))]
+    [InlineData(nameof(StartSite.Blindness.Backup))]
     public void Start_that_overlooks_evidence_is_found_out(string blindness) => Assert.Contains(
         Enumerable.Range(1, 400).SelectMany(seed => Run(seed, Enum.Parse<StartSite.Blindness>(blindness)).Violations),
         static violation => violation.Contains("second history", StringComparison.Ordinal));
@@ -35,7 +36,7 @@ public sealed class StartOracleSpec(ITestOutputHelper output)
         var site = new StartSite(seed, random, blindness);
         Action[] setUps = [site.FoundTogether, site.Grow, site.RestoreOneAndGrow];
         Action[] procedures = [.. setUps, site.RestartSome, site.RestartSome, site.ReplaceDisk];
-        Action[] mistakes = [site.WipeOne, site.RunAloneFirst, site.RestoreOneBesideOthers, site.Rename];
+        Action[] mistakes = [site.WipeOne, site.RunAloneFirst, site.RestoreOneBesideOthers, site.Rename, site.WipeAll];
         setUps[random.Next(setUps.Length)]();
         Array.ForEach(random.GetItems(procedures, random.Next(5)), static procedure => procedure());
         site.HasMistake = true;

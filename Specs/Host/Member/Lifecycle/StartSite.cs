@@ -17,6 +17,11 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
     private readonly Machine[] _machines =
         [.. Enumerable.Range(1, random.Next(2, 6)).Select(static n => new Machine(n))];
 
+    private readonly bool _hasBackup = random.Next(2) == 0;
+
+    /// <summary>The clusters that were founded since the site was last torn down.</summary>
+    private readonly HashSet<ulong> _backedUp = [];
+
     /// <summary>The evidence that is kept from the decision, as a planted bug.</summary>
     public enum Blindness
     {
@@ -24,6 +29,7 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
         Callers,
         NearbyData,
         LonePeers,
+        Backup,
     }
 
     public bool HasMistake { get; set; }
@@ -99,6 +105,18 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
         Check(Running.All(machine => machine.Data == first), "a second history is served beside the data");
     }
 
+    /// <summary>They keep their flags, and their backup stays.</summary>
+    public void WipeAll()
+    {
+        History first = _machines[0].Data!;
+        Array.ForEach(_machines, static machine => machine.Wipe());
+        Array.ForEach(_hasBackup ? Shuffled(_machines) : [], Start);
+
+        // After a restore, the flags lead to another id, which the backup cannot tell from a stranger's.
+        Check(Running.All(machine => machine.Data?.Table.ClusterId != first.Table.ClusterId),
+            "a second history is served beside the backup");
+    }
+
     private static (MemberId, History) Lone(string url, string name)
     {
         var urls = new Dictionary<string, ImmutableArray<string>> { [name] = [url] };
@@ -126,7 +144,11 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
         return machine.With(random.Next(2) == 0 ? _machines : [machine]);
     }
 
-    private void TearDown() => Array.ForEach(_machines, static machine => machine.Wipe());
+    private void TearDown()
+    {
+        _backedUp.Clear();
+        Array.ForEach(_machines, static machine => machine.Wipe());
+    }
 
     private void StartAllWithCommonList() =>
         Array.ForEach(Shuffled(_machines), machine => Start(machine.With(_machines)));
@@ -170,6 +192,7 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
         machine.IsRunning = true;
         foreach (var peer in Running.Where(HasQuorum))
         {
+            _backedUp.Add(peer.Data!.Table.ClusterId);
             peer.Data!.Put(peer.Data.Table.Find(peer.Self)! with { Name = peer.Name });
         }
 
@@ -204,9 +227,12 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
         ];
         var evidence = new StartEvidence(machine.HasDataNearby && blindness != Blindness.NearbyData ? "/old" : null);
         var decision = StartDecider.Decide(settings, state, responses, evidence: evidence);
+        bool isBackedUp = decision is StartDecision.Bootstrap first && _backedUp.Contains(first.Members.ClusterId);
+        isBackedUp &= _hasBackup && blindness != Blindness.Backup;
+        evidence = evidence with { Backup = isBackedUp ? "url" : null };
         if (!FirstHistoryCheck.AwaitsCallers(settings, state, decision))
         {
-            return decision;
+            return StartDecider.Decide(settings, state, responses, evidence: evidence);
         }
 
         Check(state.Known?.Find(state.Self) is not { Name.Length: > 0 }, $"{machine.Name} waits at a restart");

@@ -236,9 +236,16 @@ public sealed class ConfigFileSpec : IDisposable
 
         var flags = FlagParser.Parse(ServerFlags.All, ["--config-file", Write(text)], environment, _warnings.Add);
 
-        Assert.Equal((hasDefault, "former"), (flags.HasDefaultDataDirectory, flags.DiscardedDataDirectory));
+        Assert.Equal((hasDefault, "former"), (flags.HasDefaultDataDirectory, flags.Discarded["data-dir"]));
         Assert.False(FlagParser.Parse(ServerFlags.All, [], environment, _warnings.Add).HasDefaultDataDirectory);
     }
+
+    [Fact]
+    public void Misspelled_field_counts_as_discarded() => Assert.Equal(
+        "data",
+        FlagParser.Parse(
+            ServerFlags.All, ["--config-file", Write("data_dir: data")], new Dictionary<string, string>(), _warnings.Add)
+            .Discarded["data-dir"]);
 
     private string Fault(string text) => Fault(Encoding.UTF8.GetBytes(text));
 

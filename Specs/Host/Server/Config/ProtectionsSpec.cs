@@ -68,6 +68,30 @@ public sealed class ProtectionsSpec : IDisposable
         Assert.Contains($"{file} has no settings", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("initial-cluster-state", "existing")]
+    [InlineData("initial-cluster", "default=http://localhost:2380,b=http://localhost:1")]
+    [InlineData("standby-of", "http://127.0.0.1:1")]
+    public void First_start_whose_file_discards_the_choice_of_its_cluster_is_refused(string name, string value)
+    {
+        var flags = Parse($"--config-file={Write("snapshot-count: 5")} --{name}={value}");
+        var settings = ServerStartup.SettingsOf(ServerOptionsReader.Read(flags));
+
+        var refusal = Assert.Throws<ConfigException>(settings.CheckInitialCluster!);
+
+        Assert.Contains($"--{name} is given", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("ETCD_CA_FILE", Client, "--trusted-ca-file=ca")]
+    [InlineData("ETCD_PEER_CA_FILE", Peer, "--peer-trusted-ca-file=ca")]
+    public void Former_variable_for_a_ca_is_refused_where_no_certificate_would_be_checked(
+        string variable, string tls, string authority)
+    {
+        AssertRefused($"{variable} {Refused}", () => Parse(tls, new() { [variable] = "ca" }));
+        Parse($"{tls} {authority}", new() { [variable] = "ca" });
+    }
+
     [Fact]
     public void Second_document_is_refused_unless_it_is_empty()
     {

@@ -52,7 +52,7 @@ public sealed class DiscoverySpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Three_members_meet_at_a_v3_token()
+    public async Task Three_members_meet_at_a_v3_token_and_one_that_ran_alone_is_refused()
     {
         await using SingleServer service = await SingleServer.StartAsync(SpecEnvironment.ServerUnderTest);
         await service.Channel.UnaryAsync(EtcdMethods.Put, new PutRequest
@@ -61,8 +61,24 @@ public sealed class DiscoverySpec : IAsyncLifetime, IDisposable
             Value = ByteString.CopyFromUtf8("3"),
         });
         string[] flags = ["--discovery-token", "together", "--discovery-endpoints", service.Process.Settings.ClientUrl];
+        await using var alone = MemberProcess.Of(SpecEnvironment.ServerUnderTest, MemberSettings.Alone(_dir.Path, "alone"));
+        await alone.StartAndWaitAsync();
+        await alone.KillAsync();
+        await AssertRefusedAsync("still waits for its members");
+
         await StartAsync(3, flags);
         await AssertMembersAsync(3);
+        await AssertRefusedAsync("runs another cluster");
+
+        async Task AssertRefusedAsync(string reason)
+        {
+            await using var again = MemberProcess.Of(
+                SpecEnvironment.ServerUnderTest,
+                alone.Settings with { InitialCluster = string.Empty, ExtraArguments = flags });
+            again.Start();
+            Assert.Equal(1, await again.WaitForExitAsync());
+            Assert.Contains(reason, again.Log, StringComparison.Ordinal);
+        }
 
         // The remains of a refused start must not make it skip discovery and found a cluster of its own.
         MemberProcess unwanted = Add("unwanted", flags);
