@@ -13,11 +13,11 @@ public sealed class NodeThatCannotBeMadeSpec : IDisposable
     private readonly TempDir _data = new();
 
     [Theory]
-    [InlineData("akka.persistence.journal.etcd-wal.class = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
-    [InlineData("akka.persistence.snapshot-store.etcd-snap.class = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
-    [InlineData("akka.etcd.dispatcher.executor = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
-    [InlineData("akka.etcd.blocking-io-dispatcher.type = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
-    [InlineData("akka.persistence.journal.etcd-wal.dispatcher.executor = \"No.Such, ActorEtcd.Persistence\"", "No.Such")]
+    [InlineData("akka.persistence.journal.etcd-wal.class = \"No.Such, ActorEtcd.Member\"", "No.Such")]
+    [InlineData("akka.persistence.snapshot-store.etcd-snap.class = \"No.Such, ActorEtcd.Member\"", "No.Such")]
+    [InlineData("akka.etcd.dispatcher.executor = \"No.Such, ActorEtcd.Member\"", "No.Such")]
+    [InlineData("akka.etcd.blocking-io-dispatcher.type = \"No.Such, ActorEtcd.Member\"", "No.Such")]
+    [InlineData("akka.persistence.journal.etcd-wal.dispatcher.executor = \"No.Such, ActorEtcd.Member\"", "No.Such")]
     [InlineData("akka.persistence.journal.etcd-wal.class = \"ActorEtcd.Specs.Host.Member.Embedding.NodeThatCannotBeMadeSpec+BrokenJournal, ActorEtcd.Specs.Host\"", "journal")]
     public async Task Missing_part_fails_the_start_by_its_name(string setting, string named)
     {
