@@ -125,8 +125,12 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         var akka = dependencies
             .Where(static element => element.Attribute("id")?.Value.StartsWith("Akka", StringComparison.Ordinal) == true)
             .Select(static element => element.Attribute("version")!.Value)
-            .Distinct().Single().Trim('[', ')').Split(',').Select(System.Version.Parse).ToArray();
-        var range = $"{akka[0]} or newer, below {akka[1].ToString(2)}";
+            .Select(static range => range.Trim('[', ')').Split(',').Select(System.Version.Parse).ToArray())
+            .ToArray();
+
+        // Some modules of Akka.NET are released later than its core, which sets the minimum.
+        var below = Assert.Single(akka.Select(static bounds => bounds[1]).Distinct());
+        var range = $"{akka.Max(static bounds => bounds[0])} or newer, below {below.ToString(2)}";
         Assert.Contains(
             $".NET {System.Version.Parse(framework["net".Length..]).Major} and Akka.NET {range}",
             Repository.Read(InstallPage).ReplaceLineEndings(" "),
