@@ -19,7 +19,7 @@ public sealed partial class CommandLineConformanceSpec : IDisposable
     [InlineData("--bogus")]
     [InlineData("-bogus=1")]
     [InlineData("--name")]
-    [InlineData("---name=x")]
+    [InlineData("---name")]
     [InlineData("serve")]
     [InlineData("--max-txn-ops many")]
     [InlineData("--snapshot-count=-1")]
