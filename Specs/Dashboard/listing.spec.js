@@ -9,7 +9,7 @@ const [{ nothingAt }, { queuesOf }] = await Promise.all(['keys', 'locks'].map(pa
 const [first, second] = ['694d77aa9e38260f', '694d77aa9e382611'];
 
 /** The queues of a store with these keys, oldest first. Each is [name, lease in hex, version]. */
-async function queuesIn(...keys) {
+async function groupsIn(...keys) {
   const kvs = keys.map(([key, lease, version]) =>
     ({ key: btoa(key), lease: lease && `${BigInt(`0x${lease}`)}`, version }));
   serve(({ body }) => ({
@@ -17,8 +17,15 @@ async function queuesIn(...keys) {
       ({ response_range: { kvs: kvs.filter(kv => atob(kv.key).startsWith(atob(key))) } })),
   }));
   const leases = kvs.filter(({ lease }) => lease).map(({ key, lease }) => ({ ID: lease, lease: { keys: [key] } }));
-  return (await queuesOf(leases)).map(({ queue }) => queue.map(({ kv }) => atob(kv.key)));
+  return queuesOf(leases);
 }
+
+const queuesIn = async (...keys) => (await groupsIn(...keys)).map(({ queue }) => queue.map(({ kv }) => atob(kv.key)));
+
+test('Queue_behind_an_older_key_of_another_lock_says_so', async () => {
+  const groups = await groupsIn([`L/inner/${first}`, first, 1], [`L/${second}`, second, 1]);
+  assert.deepEqual(groups.map(({ isBehindOther }) => isBehindOther), [false, true]);
+});
 
 test('Holder_that_was_written_again_without_its_lease_stays_first', async () => {
   const data = [['L/2024', undefined, 2], [`L/inner/${first}`, undefined, 2]];

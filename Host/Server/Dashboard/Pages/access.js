@@ -138,7 +138,8 @@ const addUser = () => change({
 
 const setPassword = name => change({
   title: `Change the password of ${name}`,
-  about: 'Clients need the new password the next time they authenticate.',
+  about: 'The watches and lease renewals of this user end now. '
+    + 'Clients without the new password cannot resume them, and lose their locks.',
   fields: [{ name: 'password', label: 'New password', type: 'password', required: true, autocomplete: 'new-password' }],
   confirm: 'Change',
   run: ({ password }) => v3('auth/user/changepw', { name, password }),

@@ -20,6 +20,7 @@ export default async function render(content, where, signal) {
   };
   const rows = h('tbody', null);
   const total = h('span.note', { role: 'status' });
+  const age = h('p.note', null, 'Reading\u2026');
   const more = h('div.buttons', null);
   const { form, typed } = search(place);
   add(content,
@@ -31,7 +32,7 @@ export default async function render(content, where, signal) {
       link('Watch live', to('watch', { prefix: place.prefix }), { class: 'button' }),
       button('Delete these keys\u2026', () => removeAll(typed()), { kind: 'danger' }),
       total,
-      readAt()),
+      age),
     h('div.scroll', { tabindex: 0, role: 'region', 'aria-label': 'List of keys' }, h('table.keys', null,
       h('thead', null, h('tr', null, ['Key', 'Modified at', 'Version', 'Lease'].map(name => h('th', { scope: 'col' }, name)))), rows)),
     more);
@@ -47,6 +48,8 @@ export default async function render(content, where, signal) {
       throw failure;
     }
     more.replaceChildren(fault(failure), await allowed(signal));
+  } finally {
+    age.replaceWith(readAt());
   }
 
   // On a large store, the first names are rendered before the remaining names and the count arrive.

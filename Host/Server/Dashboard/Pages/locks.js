@@ -72,8 +72,10 @@ export async function queuesOf(leases, signal) {
   return names.flatMap(([name, found], i) => {
     const { kvs = [], more } = responses[i].response_range;
     const places = kvs.map(placeOf).filter(place => place?.name === name && isContender(place));
+    const isBehindOther = places[0]?.kv !== kvs[0];
+    const queue = places.map(({ kv }) => ({ kv, ttl: ttls.get(kv.lease) }));
     return places.some(suggestsQueue) || (more && found.some(({ namesLease }) => namesLease))
-      ? [{ name: fromBase64(name), more, queue: places.map(({ kv }) => ({ kv, ttl: ttls.get(kv.lease) })) }] : [];
+      ? [{ name: fromBase64(name), more, queue, isBehindOther }] : [];
   });
 }
 
@@ -88,7 +90,7 @@ export async function warningFor(earlier) {
   return waits ? null : 'It may no longer wait, but hold the lock or lead.';
 }
 
-function group({ name, queue, more }) {
+function group({ name, queue, more, isBehindOther }) {
   const isElection = queue.some(({ kv }) => kv.value);
   return h('section.card', { 'data-key': toBase64(name) },
     h('h2', null, stored(show(name)), ' ', h('span.badge', null, isElection ? 'election' : 'lock')),
@@ -104,5 +106,7 @@ function group({ name, queue, more }) {
         link(stored(show(fromBase64(kv.key))), to('key', { k: fromBase64(kv.key) })),
         h('span.note', null, ' has no lease, so it stays until it is deleted'),
       ]))),
+    isBehindOther && h('p.verdict.warn', null, 'An older key below this name is not in this queue. ',
+      "A client of etcd's libraries waits for that key too, so the first one here may still be waiting."),
     more && h('p.verdict.warn', null, `Some may be missing: only the oldest ${keysMax} keys below it were read.`));
 }
