@@ -97,7 +97,8 @@ internal static class JoinProblems
 
     public static Problem BackedUp(string dir, string url) => new(
         $"data directory {dir} is empty, but the backup at {url} has a history of this cluster",
-        "Check --data-dir and its volume. If the data is lost, run: actor-etcd recover --from BACKUP_URL. "
+        "If other members have their data, start them first. Otherwise check --data-dir and its volume. "
+            + "Only if the data of all members is lost, run: actor-etcd recover --from BACKUP_URL. "
             + "To found an empty cluster instead, give it another --initial-cluster-token or backup URL")
     { Cause = "All members were wiped, or their volumes are not mounted" };
 

@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Members;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.DataDir;
 using ActorEtcd.Persistence.EtcdData;
@@ -23,25 +24,25 @@ internal static class NearbyData
         var parent = Path.GetDirectoryName(data) ?? data;
         var isDefault = settings.HasDefaultDataDirectory;
         string[] candidates = [discarded ?? parent, parent, .. DirectoriesIn(parent), .. DirectoriesIn(data)];
-        return candidates.Except([data]).FirstOrDefault(path => IsUnusedWith(path, (name, urls) =>
+        return candidates.Except([data]).FirstOrDefault(path => IsUnusedWith(path, (name, id, urls) =>
             (isDefault && path == discarded)
-            || (IsWhereItWas(path, name) && (IsOwn(urls) || (isDefault && path != parent && HasMoved(urls))))));
+            || (IsOwn(urls) && (!IsBeside(path) || IsOfName(path, name)))
+            || (isDefault && IsBeside(path) && IsOfName(path, name) && HasMoved(id, urls))));
 
-        bool IsWhereItWas(string path, string name)
-        {
-            var isNamed = Path.GetFileName(path) is var last && (last == name + Suffix || last is "default");
-            var renamed = Path.Combine(parent, Path.GetFileName(data).Replace(settings.Name, name, Ordinal));
-            return path == discarded
-                || (isDefault && (path == parent || isNamed))
-                || (Path.GetDirectoryName(path) == data ? isNamed : path == renamed);
-        }
+        // Only there can data have been moved away on purpose, by a new name for its directory.
+        bool IsBeside(string path) => path != discarded && Path.GetDirectoryName(path) == parent;
+
+        bool IsOfName(string path, string name) => Path.GetFileName(path) is var last
+            && (last == Path.GetFileName(data).Replace(settings.Name, name, Ordinal)
+                || (isDefault && (last == name + Suffix || last is "default")));
 
         // As text: a changed name leaves the URLs as they are, and a first try at localhost is not a later member at
         // 127.0.0.1.
         bool IsOwn(IEnumerable<string> urls) => urls.Intersect(settings.GivenPeerUrls()).Any();
 
         // A new host name changes both the name and the URL. Another member on this machine would have another port.
-        bool HasMoved(IEnumerable<string> urls) => settings.InitialCluster.Count == 1
+        bool HasMoved(MemberId id, IEnumerable<string> urls) => settings.InitialCluster.Count == 1
+            && id == ClusterIdentity.MemberId(urls, settings.InitialClusterToken)
             && urls.Select(PeerUrl.Parse).Any(url => url is { Host: not "localhost", Port: var port }
                 && settings.GivenPeerUrls().Any(own => PeerUrl.Parse(own)?.Port == port));
     }
@@ -58,8 +59,8 @@ internal static class NearbyData
         }
     }
 
-    /// <param name="isWanted">Is given the name and the peer URLs of a member whose data this may be.</param>
-    private static bool IsUnusedWith(string path, Func<string, IEnumerable<string>, bool> isWanted)
+    /// <param name="isWanted">Is given the name, id and peer URLs of a member whose data this may be.</param>
+    private static bool IsUnusedWith(string path, Func<string, MemberId, IEnumerable<string>, bool> isWanted)
     {
         var member = Path.Combine(path, "member");
         try
@@ -68,12 +69,12 @@ internal static class NearbyData
             {
                 var file = Path.Combine(member, "snap", "db");
                 using var database = File.Exists(file) ? EtcdDatabase.Open(file) : null;
-                return database?.Members.Any(one => isWanted(one.Name, one.PeerUrls)) == true;
+                return database?.Members.Any(one => isWanted(one.Name, one.Id, one.PeerUrls)) == true;
             }
 
             var members = MembersFile.Decode(File.ReadAllBytes(Path.Combine(member, MembersFile.FileName)));
             if (members.Known.Find(new MemberId(metadata.MemberId)) is not { } self
-                || !isWanted(metadata.Name, self.PeerUrls))
+                || !isWanted(metadata.Name, self.Id, self.PeerUrls))
             {
                 return false;
             }

@@ -178,7 +178,11 @@ internal sealed class MemberRuntime : ILaunchOwner, IFatalHandler, IAsyncDisposa
             Files = settings.Files,
             Instance = instance,
             FreeListeners = () => instance is null ? MemberTransport.FirstListenersOf(settings) : [],
-            FindBackup = (cluster, cancellation) => MemberBackup.FindAsync(settings.Backup, cluster, cancellation),
+
+            // A standby that starts empty gets its history from its source.
+            FindBackup = settings.Standby is null
+                ? (cluster, cancellation) => MemberBackup.FindAsync(settings.Backup, cluster, cancellation)
+                : null,
             Log = (level, message) => log(level, message),
         };
 

@@ -78,7 +78,7 @@ internal static class InitialMembers
         {
             await using var registry = discovery.SrvDomain is null ? Open(discovery) : null;
             found = registry is null
-                ? SrvMembers.Find(discovery.SrvDomain!, discovery.SrvName, options.Name, options.AdvertisePeerUrls)
+                ? await Task.Run(FindRecords, limit.Token).WaitAsync(limit.Token)
                 : await new DiscoveryProtocol(registry, log, TimeProvider.System).FindClusterAsync(limit.Token);
         }
         catch (Exception failure) when (failure is ConfigException or OperationCanceledException)
@@ -91,6 +91,9 @@ internal static class InitialMembers
         return found is not { } members ? throw new ConfigException(JoinProblems.AloneBeforeDiscovery(paths).Line)
             : members.Length > 1 ? options with { InitialCluster = members }
             : options;
+
+        ImmutableArray<InitialMember> FindRecords()
+            => SrvMembers.Find(discovery.SrvDomain!, discovery.SrvName, options.Name, options.AdvertisePeerUrls);
     }
 
     private static bool WasAlwaysAlone(string dataDirectory)

@@ -109,7 +109,7 @@ public sealed class FirstHistorySpec : IDisposable
 
     [Theory]
     [InlineData("etcd/a.etcd", "etcd/new.etcd")]
-    [InlineData("etcd", "etcd/a.etcd")]
+    [InlineData("etcd/default", "etcd/new.etcd")]
     public async Task Default_directory_beside_own_data_is_refused_and_a_given_one_is_not(string existing, string empty)
     {
         await _rig.StartAsync(In(existing));
@@ -122,7 +122,8 @@ public sealed class FirstHistorySpec : IDisposable
 
     [Theory]
     [InlineData("etcd/a.etcd", "etcd")]
-    [InlineData("etcd/default", "etcd")]
+    [InlineData("etcd/data", "etcd")]
+    [InlineData("etcd", "etcd/data")]
     [InlineData("etcd/a.etcd", "etcd/new.etcd")]
     [InlineData("etcd/a", "etcd/new")]
     [InlineData("discarded", "other")]
@@ -145,8 +146,10 @@ public sealed class FirstHistorySpec : IDisposable
     {
         await _rig.StartAsync(In("etcd/a.etcd"));
         var url = _rig.Alone.PeerUrls[0].Replace("127.0.0.1", "127.0.0.2", StringComparison.Ordinal);
+        var moved = Renamed(In("etcd/new.etcd"), url);
 
-        Assert.Contains("a.etcd", await _rig.RefusalAsync(Renamed(In("etcd/new.etcd"), url)), StringComparison.Ordinal);
+        Assert.Contains("a.etcd", await _rig.RefusalAsync(moved), StringComparison.Ordinal);
+        Assert.True((await _rig.StartAsync(moved with { InitialClusterToken = "other" })).IsNew);
     }
 
     [Fact]
