@@ -250,6 +250,14 @@ public sealed class DashboardCrossSpec(Browser browser, ITestOutputHelper output
                 await confirm.ClickAsync();
             }
 
+            // A revocation cannot be made conditional, so the page does not repeat it by itself after a sign-in.
+            ILocator again = page.GetByText("you had to sign in first; confirm again");
+            await Expect(page.Locator("#notices").GetByText(notice).Or(again).First).ToBeVisibleAsync();
+            if (await again.IsVisibleAsync())
+            {
+                await confirm.ClickAsync();
+            }
+
             await Expect(page.Locator("#notices")).ToContainTextAsync(notice);
         }
     }
