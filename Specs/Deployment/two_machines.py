@@ -1,4 +1,4 @@
-"""Follows docs/operating/two-machines.md, and injects faults while a client writes. Start it with two-machines.sh."""
+"""Follows docs/operating/kubernetes.md, and injects faults while a client writes. Start it with two-machines.sh."""
 import contextlib
 import itertools
 import json
@@ -15,7 +15,7 @@ from machine import Api, Machine, kubernetes
 from node import background
 from page import blocks
 
-PAGE = 'two-machines.md'
+PAGE = 'kubernetes.md'
 ARBITER, BALANCER = '10.0.0.9', '10.0.0.10'
 MAPS = '/api/v1/namespaces/default/configmaps'
 PREPARE, SETTINGS = blocks(PAGE, 'Prepare both machines')

@@ -4,7 +4,7 @@
 Measures the chosen cells on each server that is named, and prints a table of the saved results. Fails if ActorEtcd
 repeats a write, violates a guarantee, or does worse than etcd beyond the noise margin. etcd cannot run a pair, so
 those cells are judged by their goals. Needs root and strace.
-docs/reference/fault-matrix.md describes the method."""
+Specs/README.md describes the method."""
 import argparse
 import fnmatch
 import json
