@@ -1,8 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
-using Akka.Actor;
-using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -13,21 +11,28 @@ namespace ActorEtcd.Specs.Processes.Repo;
 public sealed class ReadmeSpec
 {
     [Fact]
-    public async Task Embedded_node_stores_a_key()
+    public async Task Embedded_member_reads_the_key_that_a_remote_client_stores()
     {
         using var directory = new TempDir();
-        string data = directory.Path;
-        var settings = new HostApplicationBuilderSettings();
-        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings);
+        var (data, endpoints) = (directory.Path, $"http://127.0.0.1:{FreePorts.Next()}");
+        var builder = NewBuilder();
+        builder.Services.AddEtcd(options => options.DataDirectory = data);
+        builder.Services.AddEtcd(options => options.ClientUrls = endpoints);
+        using var member = builder.Build();
+        await member.StartAsync();
+        var embedded = member.Services.GetRequiredService<IEtcd>();
+        Assert.Null(await embedded.GetAsync("greeting"));
 
-        builder.Services.AddAkka("shop", akka => akka.WithEtcd(options => options.DataDirectory = data));
+        builder = NewBuilder();
+        builder.Services.AddEtcd(options => options.Endpoints = endpoints);
         using var host = builder.Build();
         await host.StartAsync();
-        var etcd = Etcd.Get(host.Services.GetRequiredService<ActorSystem>());
+        var etcd = host.Services.GetRequiredService<IEtcd>();
         await etcd.PutAsync("greeting", "hello");
 
-        Assert.Equal("hello", await etcd.GetAsync("greeting"));
+        Assert.Equal("hello", await embedded.GetAsync("greeting"));
         await host.StopAsync();
+        await member.StopAsync();
     }
 
     [Fact]
@@ -39,4 +44,7 @@ public sealed class ReadmeSpec
         var successor = await cluster.LeaderAsync();
         Assert.Equal("sold", await successor.Etcd.GetAsync("seat/7"));
     }
+
+    private static HostApplicationBuilder NewBuilder() =>
+        Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
 }
