@@ -112,4 +112,10 @@ internal enum SimBug
 
     /// <summary>A stop releases the data directory while the journal is open.</summary>
     ReleasedBeforeJournal,
+
+    /// <summary>A watch stream is woken although it is awake.</summary>
+    WokenTwice,
+
+    /// <summary>The hub's mailbox gets many messages for each batch.</summary>
+    MailboxFlooded,
 }

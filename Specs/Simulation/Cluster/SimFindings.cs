@@ -42,6 +42,8 @@ internal static class SimFindings
         SimBug.NodeStoppedBeforeDrain => "has stopped its node (before its clients|under a client)",
         SimBug.BackupStoppedBeforeDrain => "while it can still acknowledge writes",
         SimBug.ReleasedBeforeJournal => "while its WAL is open",
+        SimBug.WokenTwice => @"the mailbox of \S+/watch/\d+ holds",
+        SimBug.MailboxFlooded => @"the mailbox of \S+/watch holds \d+ times ExpireCache",
         _ => throw new ArgumentOutOfRangeException(nameof(bug), bug, "name the invariant that catches this bug"),
     };
 }

@@ -12,6 +12,7 @@ public sealed class SimMailbox(Settings settings, Config config)
     public override IMessageQueue Create(IActorRef owner, ActorSystem system)
     {
         SimMember member = ((SimScheduler)system.Scheduler).Member;
-        return new SimMessageQueue(owner?.Path.ToString() ?? string.Empty, owner is null ? null : member.TapOf(owner));
+        return new SimMessageQueue(
+            member, owner?.Path.ToString() ?? string.Empty, owner is null ? null : member.TapOf(owner));
     }
 }

@@ -1,3 +1,4 @@
+using ActorEtcd.Watch;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
@@ -7,11 +8,15 @@ namespace ActorEtcd.Specs.Simulation.Cluster;
 /// <summary>A mailbox of one thread. A tap may see, change, split or swallow what is put in.</summary>
 public sealed class SimMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
+    internal const int MessagesMax = 2000;
+
+    private readonly SimMember _member;
     private readonly SimTap? _tap;
     private readonly LinkedList<Envelope> _messages = new();
 
-    internal SimMessageQueue(string owner, SimTap? tap)
+    internal SimMessageQueue(SimMember member, string owner, SimTap? tap)
     {
+        _member = member;
         Owner = owner;
         _tap = tap;
     }
@@ -30,6 +35,7 @@ public sealed class SimMessageQueue : IMessageQueue, IUnboundedDequeBasedMessage
         if (_tap is null)
         {
             _messages.AddLast(envelope);
+            CheckBound(envelope.Message);
             return;
         }
 
@@ -38,10 +44,14 @@ public sealed class SimMessageQueue : IMessageQueue, IUnboundedDequeBasedMessage
             _messages.AddLast(ReferenceEquals(message, envelope.Message) ? envelope : new Envelope(message, envelope.Sender));
         }
 
-        _tap.CheckBound(this, envelope.Message);
+        CheckBound(envelope.Message);
     }
 
-    public void EnqueueFirst(Envelope envelope) => _messages.AddFirst(envelope);
+    public void EnqueueFirst(Envelope envelope)
+    {
+        _messages.AddFirst(envelope);
+        CheckBound(envelope.Message);
+    }
 
     public bool TryDequeue(out Envelope envelope)
     {
@@ -61,6 +71,17 @@ public sealed class SimMessageQueue : IMessageQueue, IUnboundedDequeBasedMessage
         while (TryDequeue(out Envelope envelope))
         {
             deadletters.Enqueue(owner, envelope);
+        }
+    }
+
+    /// <summary>No mailbox grows with the length of a run, and a watch stream is woken only once.</summary>
+    private void CheckBound(object added)
+    {
+        if (added is Wake ? Messages.OfType<Wake>().Count() > 1 : Count > MessagesMax)
+        {
+            var (kind, count) = Messages.CountBy(static one => one.GetType().Name).MaxBy(static n => n.Value);
+            _member.World.Check(
+                false, $"member {_member.Number + 1}: the mailbox of {Owner} holds {count} times {kind}");
         }
     }
 }

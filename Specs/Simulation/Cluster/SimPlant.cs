@@ -35,6 +35,9 @@ internal static class SimPlant
             SimBug.UnstoredAnnounced when message is PeerMessage.CommitNotice m =>
                 [m with { DurableIndex = long.MaxValue }],
             SimBug.WatchBatchSplit => Split(message),
+            SimBug.WokenTwice when message is Wake => [message, message],
+            SimBug.MailboxFlooded when message is EventsApplied =>
+                [message, .. Enumerable.Repeat(ExpireCache.Instance, SimMessageQueue.MessagesMax)],
             SimBug.WatchEventLost => message is EventsApplied m && member.World.Random.Next(20) == 0
                 ? [m with { Changes = [.. m.Changes.Select(static change => change with { Key = "~" })] }]
                 : null,

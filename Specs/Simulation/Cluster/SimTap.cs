@@ -15,8 +15,6 @@ namespace ActorEtcd.Specs.Simulation.Cluster;
 /// <summary>Observes an actor's messages before delivery.</summary>
 internal sealed class SimTap
 {
-    private const int MessagesMax = 2000;
-
     private readonly SimMember _member;
     private readonly int _run;
     private readonly SimWorld _world;
@@ -53,17 +51,6 @@ internal sealed class SimTap
 
         _one[0] = message;
         return _world.Settings.Bug == SimBug.None ? _one : SimPlant.Change(_member, _actor, message, sender) ?? _one;
-    }
-
-    /// <summary>No mailbox grows with the length of a run, and a watch stream is woken only once.</summary>
-    public void CheckBound(SimMessageQueue mailbox, object added)
-    {
-        var isBounded = added is Wake ? mailbox.Messages.OfType<Wake>().Count() <= 1 : mailbox.Count <= MessagesMax;
-        if (!isBounded)
-        {
-            var (kind, count) = mailbox.Messages.CountBy(static one => one.GetType().Name).MaxBy(static n => n.Value);
-            _world.Check(false, $"member {_member.Number + 1}: the mailbox of {_actor} holds {count} times {kind}");
-        }
     }
 
     private void See(object message)
