@@ -145,7 +145,7 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
             case CaptureState capture when !HasIndex: capture.Fail(EtcdError.TimeoutWaitAppliedIndex); break;
             case CaptureState capture: Capture(capture.Reply); break;
             case CaptureBase capture: capture.Reply.TryComplete(CapturedBase.Of(_applier, _index, _term)); break;
-            case ListLeaseKeys list: list.Reply.TryComplete([.. _applier.Leases.KeysOf(list.Id)]); break;
+            case ListLeaseKeys list: list.Reply.TryComplete(_applier.Leases.ListKeys(list.Id)); break;
             case CheckLeaseKeys check: check.Reply.TryComplete(RefusalOf(check)); break;
             default: Unhandled(message); break;
         }

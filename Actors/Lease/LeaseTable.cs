@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ActorEtcd.Lease;
 
 /// <summary>
@@ -84,7 +86,10 @@ internal sealed class LeaseTable
     }
 
     /// <summary>A copy of the lease's keys, in key order.</summary>
-    public IReadOnlyList<Bytes> KeysOf(LeaseId id) => KeySetOf(id)?.ToArray() ?? [];
+    public IReadOnlyList<Bytes> KeysOf(LeaseId id) => ListKeys(id);
+
+    public ImmutableArray<Bytes> ListKeys(LeaseId id)
+        => KeySetOf(id) is { } keys ? HeapLimit.WithLargeArrays(keys, static keys => keys.ToImmutableArray()) : [];
 
     /// <summary>The lease's own set, which the caller must not change. It may be null if there are no keys.</summary>
     public SortedSet<Bytes>? KeySetOf(LeaseId id) => _leases.GetValueOrDefault(id)?.Keys;

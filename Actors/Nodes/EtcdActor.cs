@@ -25,6 +25,7 @@ namespace ActorEtcd.Nodes;
 
 /// <summary>
 /// The root of a node, <c>/user/etcd</c>. It loads the state, starts the other actors, and stops the whole node if one of them fails.
+/// Only a watch hub that lacks memory is restarted.
 /// <code>
 /// LogRecovered        opens the store from the checkpoint, on the blocking I/O dispatcher
 /// LongLogRecovered    likewise
@@ -54,7 +55,7 @@ internal sealed class EtcdActor : UntypedActor
     /// <summary>The same for Raft, its log and the probes of peers, which must not wait behind client work.</summary>
     private const string ConsensusDispatcher = "akka.etcd.consensus-dispatcher";
 
-    private const string ReplayName = "replay";
+    private const string ReplayName = "replay", WatchName = "watch", V2WatchName = "v2-watch";
 
     // Long enough for a member that was removed during a partition to learn of it when it reconnects.
     private static readonly TimeSpan ForgetPeerAfter = TimeSpan.FromMinutes(1);
@@ -144,6 +145,12 @@ internal sealed class EtcdActor : UntypedActor
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
     {
+        // The hubs hold only what clients have asked for. A restart ends the watches, and their clients resume them.
+        if (failure is OutOfMemoryException && Sender.Path.Name is WatchName or V2WatchName)
+        {
+            return Directive.Restart;
+        }
+
         Fail($"{Sender.Path.Name} failed: {ReasonOf(failure)}", failure);
         return Directive.Stop;
     });
@@ -295,7 +302,7 @@ internal sealed class EtcdActor : UntypedActor
             Progress = _status.Checkpoints,
             IsSendingCheckpoint = () => _status.IsSendingCheckpoint,
         };
-        var watch = Context.ActorOf(WatchHubActor.Props(views, _settings.Watch).WithDispatcher(Dispatcher), "watch");
+        var watch = Context.ActorOf(WatchHubActor.Props(views, _settings.Watch).WithDispatcher(Dispatcher), WatchName);
         _lease = Context.ActorOf(
             LeaseActor.Props(
                 _settings.Lease with { MayCheckpoint = MayCheckpointLeases },
@@ -319,7 +326,7 @@ internal sealed class EtcdActor : UntypedActor
                 views,
                 replicated),
             "space");
-        var v2Watch = Context.ActorOf(V2WatchHubActor.Props(replicated.V2), "v2-watch");
+        var v2Watch = Context.ActorOf(V2WatchHubActor.Props(replicated.V2), V2WatchName);
         _v2Clock = Context.ActorOf(
             V2ClockActor.Props(_settings.Raft.Id, _requests, _settings.RequestIds, replicated.V2), "v2-clock");
         var checkpoint = Context.ActorOf(CheckpointActor.Props(_settings.Segments, _logActor, _settings.Apply, opened.Manifest), "checkpoint");

@@ -39,11 +39,14 @@ internal sealed class V2WatchHubActor(V2Source source) : UntypedActor
 
     private void EndAll()
     {
-        foreach (var watcher in _byWatcher.Keys.ToArray())
+        foreach (var watcher in _byWatcher.Keys)
         {
-            Unsubscribe(watcher);
             watcher.Ended();
         }
+
+        _byWatcher.Clear();
+        _byPath.Clear();
+        source.Watchers = 0;
     }
 
     private void BeginOrEnd(V2Watch watch)
@@ -79,7 +82,7 @@ internal sealed class V2WatchHubActor(V2Source source) : UntypedActor
             return;
         }
 
-        var waiting = new Subscription(watch, since);
+        var waiting = new Subscription(watch, Math.Max(since, _state.Index + 1)) { Next = since };
         _byWatcher.Add(watch.Watcher, waiting);
         if (!_byPath.TryGetValue(watch.Path, out var others))
         {
@@ -215,10 +218,10 @@ internal sealed class V2WatchHubActor(V2Source source) : UntypedActor
     {
         public V2Watch Watch { get; } = watch;
 
-        /// <summary>The first index that the watcher wants.</summary>
+        /// <summary>The first index that it takes from a notice. After a restart, older ones may still wait.</summary>
         public ulong Since { get; } = since;
 
         /// <summary>All matching events below this index have been delivered.</summary>
-        public ulong Next { get; set; } = since;
+        public ulong Next { get; set; }
     }
 }

@@ -59,6 +59,18 @@ internal sealed class WatchHubActor : UntypedActor, IWithTimers
         return Directive.Stop;
     });
 
+    // The next instance begins at the store's revision, after all streams have stopped.
+    protected override void PreRestart(Exception reason, object message)
+    {
+        (message as IAwaitedRequest)?.Fail(EtcdError.Stopped);
+        foreach (var stream in _streams.Values)
+        {
+            stream.Sink?.Complete();
+        }
+
+        base.PreRestart(reason, message);
+    }
+
     protected override void OnReceive(object message)
     {
         switch (message)
@@ -156,14 +168,15 @@ internal sealed class WatchHubActor : UntypedActor, IWithTimers
 
     private void Dispatch(EventsApplied applied)
     {
-        var view = applied.View;
+        // First, because the backlog outlives a restart.
+        var (view, skipped) = (applied.View, applied.Backlog?.Remove(applied) ?? 0);
         SkipTo(view.UnreportedRevision > _revision ? view.Revision : applied.Changes[0].Revision.Main - 1);
         if (view.Revision > _revision)
         {
             Advance(view.Revision, _groups.Match(view, applied.Changes));
         }
 
-        SkipTo(applied.Backlog?.Remove(applied) ?? 0);
+        SkipTo(skipped);
     }
 
     private void SkipTo(long revision)

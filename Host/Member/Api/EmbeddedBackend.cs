@@ -211,7 +211,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
             }
 
             // A stream that ends before its node has failed by itself, and no other node will come.
-            isResuming = updates is not null && !node.Serving.IsClosed;
+            isResuming = !node.Serving.IsClosed;
             if (isResuming)
             {
                 failures = (from, failures.From == from ? failures.Count + 1 : 1);

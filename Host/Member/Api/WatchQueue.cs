@@ -26,7 +26,7 @@ internal sealed class WatchQueue : IWatchSink, IDisposable
     /// <summary>The events that the reader has.</summary>
     private EventList? _reading;
 
-    /// <returns>Null if the node has stopped.</returns>
+    /// <returns>Null if the node has stopped, or its hub has failed.</returns>
     public static async Task<WatchQueue?> OpenAsync(EtcdNode node, CreateWatch watch)
     {
         var queue = new WatchQueue();

@@ -26,6 +26,18 @@ internal sealed class ProxyWatchHubActor : UntypedActor
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
 
+    // The range actors stop too, but not all of them know all their watches.
+    protected override void PreRestart(Exception reason, object message)
+    {
+        (message as JoinWatch)?.Watcher.Outbox.Fail(EtcdErrors.Stopped);
+        foreach (var entry in _ranges.Values)
+        {
+            entry.Fail();
+        }
+
+        base.PreRestart(reason, message);
+    }
+
     protected override void OnReceive(object message)
     {
         switch (message)
@@ -80,10 +92,7 @@ internal sealed class ProxyWatchHubActor : UntypedActor
             _ranges.Remove(keys);
 
             // The actor never saw those that joined after its failure.
-            foreach (var watcher in entry.Watchers)
-            {
-                watcher.Outbox.Fail(EtcdErrors.Stopped);
-            }
+            entry.Fail();
         }
     }
 
@@ -95,5 +104,13 @@ internal sealed class ProxyWatchHubActor : UntypedActor
         public IActorRef Actor => actor;
 
         public HashSet<ProxyWatcher> Watchers { get; } = [];
+
+        public void Fail()
+        {
+            foreach (var watcher in Watchers)
+            {
+                watcher.Outbox.Fail(EtcdErrors.Stopped);
+            }
+        }
     }
 }

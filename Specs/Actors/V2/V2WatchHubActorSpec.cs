@@ -155,6 +155,22 @@ public sealed class V2WatchHubActorSpec : LongTimeoutTestKit
         ExpectMsg("ended");
     }
 
+    [Fact]
+    public void Restarted_hub_repeats_no_event_that_was_on_its_way_to_it()
+    {
+        _store.Apply(new V2Request(V2Request.Put, "/1/a") { Value = "x" });
+        _source.State = _store.State;
+        _hub.Tell(new V2Watch("/1/b", false, false, Since: 0, new FailingWatcher(ActorRefs.Nobody)));
+
+        Watch("/1/a", isStream: true, since: 1);
+        _hub.Tell(new V2Applied(_store.State, _store.DrainNotices()));
+        Set("/1/a");
+
+        ExpectMsg("started 1");
+        ExpectMsg("set /1/a 1");
+        ExpectMsg("set /1/a 2");
+    }
+
     private void Watch(string path, bool isRecursive = false, bool isStream = false, ulong since = 0, int eventsMax = int.MaxValue)
         => _hub.Tell(new V2Watch(V2Path.Clean(path), isRecursive, isStream, since, new RecordingWatcher(TestActor, eventsMax)));
 

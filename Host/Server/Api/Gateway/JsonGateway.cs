@@ -187,6 +187,12 @@ internal sealed class JsonGateway
         {
             // Earlier requests are still served. The error cannot be reported once the response stream has started.
         }
+        catch (OutOfMemoryException failure)
+        {
+            // The call would wait for its request, and the client for the response.
+            await call.CompleteRequestsAsync(failure);
+            return;
+        }
 
         await call.CompleteRequestsAsync();
     }

@@ -71,9 +71,15 @@ internal sealed class LoopbackCall
     /// <summary>Runs the call to completion. The caller must read responses concurrently.</summary>
     public async Task RunAsync(GrpcMethodTable methods, GrpcOptions options, ILogger logger)
     {
-        await _call.RunAsync(methods, options, logger);
-        await _responses.Writer.CompleteAsync();
-        await _requests.Reader.CompleteAsync();
+        try
+        {
+            await _call.RunAsync(methods, options, logger);
+        }
+        finally
+        {
+            await _responses.Writer.CompleteAsync();
+            await _requests.Reader.CompleteAsync();
+        }
     }
 
     /// <summary>Sends a request; returns false if the call has stopped reading.</summary>
@@ -88,7 +94,8 @@ internal sealed class LoopbackCall
         return !(await _requests.Writer.FlushAsync()).IsCompleted;
     }
 
-    public ValueTask CompleteRequestsAsync() => _requests.Writer.CompleteAsync();
+    /// <param name="failure">Fails the call at its next read.</param>
+    public ValueTask CompleteRequestsAsync(Exception? failure = null) => _requests.Writer.CompleteAsync(failure);
 
     /// <summary>Peeks at the length of the next response; returns 0 if it is compressed or there is none.</summary>
     public async ValueTask<long> NextLengthAsync()

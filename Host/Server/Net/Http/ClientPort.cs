@@ -113,18 +113,8 @@ internal sealed class ClientPort : IAsyncDisposable
         await Task.Yield();
         try
         {
-            while (await _socket.AcceptAsync(_notAccepting.Token) is { } connection)
+            while (await AcceptAsync())
             {
-                if (_budgets.TryOpen(connection.RemoteEndPoint) is { } account)
-                {
-                    _drain.Opened();
-                    _ = SniffAsync(connection, account);
-                }
-                else
-                {
-                    // Awaited, so that refused connections hold one file descriptor at a time.
-                    await connection.DisposeAsync();
-                }
             }
         }
         catch (OperationCanceledException)
@@ -135,6 +125,35 @@ internal sealed class ClientPort : IAsyncDisposable
         {
             _logger.LogCritical(error, "stopped accepting client connections on {EndPoint}", EndPoint);
         }
+    }
+
+    /// <returns>False if the port is unbound.</returns>
+    private async ValueTask<bool> AcceptAsync()
+    {
+        ConnectionContext? connection = null;
+        try
+        {
+            connection = await _socket.AcceptAsync(_notAccepting.Token);
+            if (connection is null)
+            {
+                return false;
+            }
+
+            if (_budgets.TryOpen(connection.RemoteEndPoint) is { } account)
+            {
+                _drain.Opened();
+                _ = SniffAsync(connection, account);
+                return true;
+            }
+        }
+        catch (OutOfMemoryException)
+        {
+            // Only this client is refused.
+        }
+
+        // Awaited, so that refused connections hold one file descriptor at a time.
+        await (connection?.DisposeAsync() ?? default);
+        return true;
     }
 
     private async Task SniffAsync(ConnectionContext connection, ClientAccount account)

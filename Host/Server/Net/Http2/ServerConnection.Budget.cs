@@ -24,6 +24,9 @@ internal sealed partial class ServerConnection : IBudgetedConnection
     private bool IsEvicted => Account is { IsEvicted: true };
 
     void IBudgetedConnection.CheckDeadlines(ClientDeadlines deadlines)
+        => RunOrAbort((Connection: this, deadlines), static check => check.Connection.CheckDeadlines(check.deadlines));
+
+    private void CheckDeadlines(ClientDeadlines deadlines)
     {
         lock (_gate)
         {

@@ -35,4 +35,25 @@ internal sealed partial class ServerConnection
     private bool ClosesWhenSent => IsClosingFor(~Closing.SentAway);
 
     private bool IsClosingFor(Closing anyOf) => (_closing & anyOf) != Closing.None;
+
+    /// <summary>Runs the connection's work on a thread where an exception would end the process.</summary>
+    public void RunOrAbort<T>(T state, Action<T> work)
+    {
+        try
+        {
+            work(state);
+        }
+        catch (OutOfMemoryException)
+        {
+            lock (_gate)
+            {
+                _closing |= Closing.Torn;
+            }
+
+            _bytes.Abort();
+        }
+    }
+
+    private ITimer NewTimer(Action<ServerConnection> work, TimeSpan delay)
+        => _time.CreateTimer(_ => RunOrAbort(this, work), state: null, delay, Timeout.InfiniteTimeSpan);
 }

@@ -41,8 +41,7 @@ internal sealed partial class ServerConnection
             AppendGoAway(int.MaxValue, Frames.ErrorNone, []);
             _filling.AppendFrameHeader(DrainPing.Length, Frames.Ping, 0, 0);
             _filling.Append(DrainPing);
-            _drainTimer = _time.CreateTimer(
-                static connection => ((ServerConnection)connection!).SendFinalGoAway(), this, DrainPingTimeout, Timeout.InfiniteTimeSpan);
+            _drainTimer = NewTimer(static connection => connection.SendFinalGoAway(), DrainPingTimeout);
             mustSend = TakeSendLocked();
         }
 

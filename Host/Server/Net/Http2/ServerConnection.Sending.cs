@@ -78,7 +78,9 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
         return flushed;
     }
 
-    void IThreadPoolWorkItem.Execute()
+    void IThreadPoolWorkItem.Execute() => RunOrAbort(this, static connection => connection.SendQueued());
+
+    private void SendQueued()
     {
         bool mustSend;
         lock (_gate)
@@ -318,7 +320,7 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
         if (!_isHolding)
         {
             _isHolding = true;
-            _holdTimer ??= _time.CreateTimer(static connection => ((ServerConnection)connection!).SendHeld(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _holdTimer ??= NewTimer(static connection => connection.SendHeld(), Timeout.InfiniteTimeSpan);
             _holdTimer.Change(HoldMax, Timeout.InfiniteTimeSpan);
         }
 
@@ -400,6 +402,10 @@ internal sealed partial class ServerConnection : IThreadPoolWorkItem
         catch (Exception gone) when (gone is IOException or SocketException or ObjectDisposedException or OperationCanceledException or InvalidOperationException)
         {
             // The reader sees the same failure and closes the connection.
+        }
+        catch (OutOfMemoryException)
+        {
+            _bytes.Abort();
         }
 
         lock (_gate)

@@ -32,7 +32,7 @@ internal sealed partial class ServerConnection
         }
 
         _isTickDue = true;
-        _tickTimer ??= _time.CreateTimer(static connection => ((ServerConnection)connection!).OnTick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _tickTimer ??= NewTimer(static connection => connection.OnTick(), Timeout.InfiniteTimeSpan);
         _tickTimer.Change(Tick, Timeout.InfiniteTimeSpan);
     }
 

@@ -47,7 +47,7 @@ internal sealed partial class ServerConnection : Http2Connection
         Account = client.Get<ClientAccount>();
         _windows = new SendWindows(_streams);
         _pool = new StreamPool(this, requests, Account);
-        _keepAlive = new KeepAlive(limits, time, PingOrLeave);
+        _keepAlive = new KeepAlive(limits, time, isSilent => RunOrAbort(isSilent, PingOrLeave));
         _inputCharge = new BufferCharge(Account);
         _outputCharge = new BufferCharge(Account);
     }

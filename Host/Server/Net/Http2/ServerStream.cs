@@ -29,6 +29,8 @@ internal sealed class ServerStream
     ILossFeature,
     IThreadPoolWorkItem
 {
+    private static readonly Task Unserved = Task.FromCanceled(new CancellationToken(canceled: true));
+
     /// <summary>Reading this much of a response restarts its deadline.</summary>
     private const int ProgressBytes = 64 * 1024;
 
@@ -157,7 +159,15 @@ internal sealed class ServerStream
 
     public void Execute()
     {
-        _serving = _requests.ServeAsync(this);
+        try
+        {
+            _serving = _requests.ServeAsync(this);
+        }
+        catch (OutOfMemoryException)
+        {
+            _serving = Unserved;
+        }
+
         if (_serving.IsCompleted)
         {
             Served();
@@ -216,7 +226,8 @@ internal sealed class ServerStream
 
     public ValueTask<FlushResult> FlushAsync() => _connection.FlushAsync(this);
 
-    private void Served() => _connection.Responded(this, hasFailed: !_serving.IsCompletedSuccessfully);
+    private void Served() => _connection.RunOrAbort(
+        this, static stream => stream._connection.Responded(stream, !stream._serving.IsCompletedSuccessfully));
 
     #region Features
 

@@ -1,8 +1,12 @@
 using ActorEtcd.Client;
+using ActorEtcd.Dispatch;
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Server.Api.V2;
 using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
+using ActorEtcd.V2;
+using ActorEtcd.Watch;
 using Akka.Actor;
 using Xunit;
 
@@ -53,6 +57,38 @@ public sealed class FailedWatchSpec : LongTimeoutTestKit
         Assert.All(await listings, static update => Assert.True(update.IsListing));
     }
 
+    [Fact]
+    public async Task Hub_without_memory_fails_the_new_stream_and_the_other_watches_resume()
+    {
+        using var data = new TempDir();
+        await using var application = Application.Start(data);
+        await application.Etcd.PutAsync("before", "the watch");
+        await using var changes = application.Etcd.WatchAsync("k").GetAsyncEnumerator();
+        Assert.Equal(await application.Etcd.PutAsync("k", "1"), (await changes.NextAsync()).Revision);
+        using var sink = new WatchQueue();
+        var reply = new ReplyWithoutMemory();
+
+        EmbeddedMember.Get(application.System).System.ActorSelection("/user/etcd/watch")
+            .Tell(new OpenWatchStream(sink, reply));
+
+        await Assert.ThrowsAsync<EtcdException>(() => reply.Completion.AsTask().WaitAsync(Application.WaitTimeout));
+        Assert.Equal(await application.Etcd.PutAsync("k", "2"), (await changes.NextAsync()).Revision);
+    }
+
+    [Fact]
+    public async Task V2_hub_without_memory_serves_the_next_watch()
+    {
+        using var data = new TempDir();
+        await using var application = Application.Start(data);
+        var (node, next) = (await application.Etcd.Node, new V2Watcher());
+
+        node.V2Watch(new V2Watch("/1/a", false, false, Since: 0, new WatcherWithoutMemory()));
+        node.V2Watch(new V2Watch("/1/a", false, false, Since: 0, next));
+
+        Assert.Null((await next.StartedAsync.WaitAsync(Application.WaitTimeout)).Error);
+        await application.Etcd.PutAsync("k", "v");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -82,6 +118,26 @@ public sealed class FailedWatchSpec : LongTimeoutTestKit
 
     private static ActorSelection StreamsOf(Application application)
         => EmbeddedMember.Get(application.System).System.ActorSelection("/user/etcd/watch/*");
+
+    private sealed class ReplyWithoutMemory : Pending<IActorRef>
+    {
+        public override bool TryComplete(IActorRef result) => throw new InsufficientMemoryException();
+    }
+
+    private sealed class WatcherWithoutMemory : IV2Watcher
+    {
+        public void Started(ulong storeIndex) => throw new InsufficientMemoryException();
+
+        public bool TryPush(V2Event storeEvent) => true;
+
+        public void Refused(V2Error error)
+        {
+        }
+
+        public void Ended()
+        {
+        }
+    }
 
     private sealed class Subscriber(TaskCompletionSource<object> first) : UntypedActor
     {

@@ -10,10 +10,13 @@ namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 public sealed class ProxyWatchHubActorSpec : LongTimeoutTestKit
 {
-    [Fact]
-    public async Task Watch_whose_range_actor_fails_before_it_has_joined_fails()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Watch_whose_range_actor_or_hub_fails_before_it_has_joined_fails(bool isInHub)
     {
-        var hub = Sys.ActorOf(ProxyWatchHubActor.Props(static () => Props.Create<Failing>()));
+        Func<Props> range = () => isInHub ? throw new InsufficientMemoryException() : Props.Create<Failing>();
+        var hub = Sys.ActorOf(ProxyWatchHubActor.Props(range));
         var outbox = new WatchOutbox(static _ => { });
         var keys = new KeyInterval(ByteString.CopyFromUtf8("k"), ByteString.Empty);
         var context = CallContext.Own(timeout: null, CancellationToken.None);
