@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorEtcd.Specs.Benchmarks;
 
 if (args is ["embedded", .. var folder])
@@ -15,6 +16,13 @@ if (args is ["failover"])
 if (args is ["stalls", .. var parent])
 {
     return EmbeddedStalls.Run(parent is [var directory] ? directory : Path.GetTempPath()) ? 0 : 1;
+}
+
+if (args is ["member", var hocon, var watchers, var callers])
+{
+    await EmbeddedApplication.RunAsync(
+        hocon, int.Parse(watchers, CultureInfo.InvariantCulture), int.Parse(callers, CultureInfo.InvariantCulture));
+    return 0;
 }
 
 Console.Error.WriteLine(

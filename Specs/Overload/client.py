@@ -6,7 +6,7 @@ import socket
 import grpc
 from grpc_connection import field, first
 
-TIMEOUT = 30
+TIMEOUT, PATIENCE = 30, 10
 MAX_OPERATIONS = 128
 MAX_VALUE_BYTES = 1_570_000
 EVERYTHING = field(1, b"\0") + field(2, b"\0")
@@ -71,9 +71,9 @@ class Client:
             start = self._channel.unary_unary(f"/etcdserverpb.{method}", response_deserializer=keep).future
             return [call.result() for call in [start(request, timeout=TIMEOUT) for request in requests]]
 
-    def stream(self, method, *requests, before_reading=lambda: None):
+    def stream(self, method, *requests, before_reading=lambda: None, timeout=None):
         with refusals():
-            call = self._channel.stream_stream(f"/etcdserverpb.{method}")(iter(requests))
+            call = self._channel.stream_stream(f"/etcdserverpb.{method}")(iter(requests), timeout=timeout)
             try:
                 before_reading()
                 yield from call

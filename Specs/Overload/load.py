@@ -7,12 +7,11 @@ import time
 import traceback
 from random import Random
 
-from client import Client, Refused, put, revision_of
+from client import PATIENCE, Client, Refused, put, revision_of
 from grpc_connection import field, fields, first
 from traffic import KEPT, HeavyClient, PairedClient, SlowReader
 
 SERVED = "served"
-PATIENCE = 10
 RETRY_SECONDS = 0.05
 
 
@@ -137,9 +136,9 @@ class Load:
         while not self.has_ended.is_set():
             outcome = self._attempt("light", work)
             self.longest_wait = max(self.longest_wait, waited := time.monotonic() - began)
+            if waited > self._patience:
+                self.problems.append(f"the light client has waited for {waited:.1f} s: {outcome}")
+                break
             if outcome == SERVED:
                 return True
-            if waited > self._patience:
-                self.problems.append(f"the light client was not served for {self._patience:.0f} s: {outcome}")
-                break
         return False

@@ -1,12 +1,13 @@
 """What a seed draws. The timing of threads and sockets is not reproduced."""
 from random import Random
 
+import calm
 from client import MAX_VALUE_BYTES
 from stores import SHAPES
 from traffic import HeavyClient, PairedClient, SlowReader, kinds
 
 MEMBERS = range(3)
-SLOW_MEMBER = 0
+SLOW_MEMBER, EMBEDDED_MEMBER, LOST_MEMBER = 0, 2, 2
 PROXY = len(MEMBERS)
 DATA_DISK, WAL_DISK, CPU = "data disk", "WAL disk", "CPU"
 WINDOW_BYTES, TOMBSTONE_BYTES = 36 << 20, 24
@@ -63,6 +64,26 @@ class Plan:
         if self.has_full_disk:
             self.clients.setdefault("ignored_values", 1)
 
+        # The slow follower is then needed for a quorum, and its WAL must take what its data disk cannot.
+        has_fast_wals = self.stage == DATA_DISK and self.slow == "a follower" and not self.has_full_disk
+        self.loses_member = has_fast_wals and random.random() < 0.6
+        if self.loses_member:
+            self.light_member = self.reader_member = self.leader
+            self.targets = [self.leader]
+
+        # Its code is compiled as it runs, which would take all of a throttled CPU.
+        is_throttled = self.stage == CPU and EMBEDDED_MEMBER in self.slow_members
+        self.application = {}
+        if random.random() < 0.15 and not is_throttled and not self.loses_member:
+            self.application = {"watchers": random.choice((2, 8, 64)), "callers": random.choice((0, 4, 32))}
+            if random.random() < 0.5:
+                self.clients.setdefault("deletes", 1)
+
+        # A disk is slow from the start, but a CPU only under the load.
+        is_calm = self.stage == CPU and not (self.has_full_disk or self.has_tight_quota)
+        self.before_load = [random.choice((calm.burst, calm.quiet_watchers))] if is_calm else []
+        self.after_restart = [calm.large_delete] if random.random() < 0.1 else []
+
     def unavoidable_wait(self, store):
         """A delete is never refused, so slow data disks at all members must write its tombstones, behind a window."""
         deletes_store = "deletes" in self.clients or ("leases" in self.clients and store.shape.is_leased)
@@ -82,4 +103,7 @@ class Plan:
                 f"at {' '.join(f'm{member}' for member in self.targets)}{' through a proxy' * self.has_proxy}: "
                 f"{counted(self.clients | self.pairs)} "
                 f"with {self.value_bytes} bytes; "
-                f"readers of {self.reader_bytes} bytes/s at m{self.reader_member}: {counted(self.readers)}")
+                f"readers of {self.reader_bytes} bytes/s at m{self.reader_member}: {counted(self.readers)}"
+                + f"; m{LOST_MEMBER} is lost" * self.loses_member
+                + f"; m{EMBEDDED_MEMBER} is embedded, with {counted(self.application)}" * bool(self.application)
+                + "".join(f"; calm {check.__name__}" for check in self.before_load + self.after_restart))

@@ -4,7 +4,8 @@ Searches for an overload that stops a member. Three members run in cgroups of 25
 its memory quota, heavy clients, slow readers and one slow stage. All members are killed under that load.
 
 A seed fails if a member runs out of memory or exits, if a light client is not served, if a member does not start
-again, or if an acknowledged write is missing afterwards. Needs root, a C compiler and Debian's python3-grpcio.
+again, or if an acknowledged write is missing afterwards. Needs root, the .NET SDK,
+a C compiler and Debian's python3-grpcio.
 """
 import argparse
 import collections
@@ -12,6 +13,7 @@ import contextlib
 import os
 import random
 import signal
+import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -23,12 +25,12 @@ sys.path.append(str(ROOT / "Specs/Benchmarks"))
 # The library's handlers of fork wait for its threads, although each child here only calls exec.
 os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
 
-from client import KEYS_ONLY, TIMEOUT, prefix
+from client import KEYS_ONLY, TIMEOUT, Refused, prefix
 from grpc_connection import field, fields, first
 from load import SERVED, Load, write_and_read
 from local_cluster import program
 from members import Members
-from plan import MEMBERS, Plan
+from plan import LOST_MEMBER, MEMBERS, Plan
 from traffic import KEPT, HeavyClient, PairedClient, kinds
 
 # With this many seeds, a kind of request that was never served is malformed.
@@ -50,11 +52,13 @@ class Run:
             self.members.lead(self.plan.leader)
             if self.plan.has_proxy:
                 self.members.start_proxy(self.plan)
+            self.check(self.plan.before_load)
             acknowledged = self.overload(store)
             phase, began = "the restart", time.monotonic()
             self.members.start(self.plan)
             self.measured.append(f"restart {time.monotonic() - began:.1f} s")
             self.verify(acknowledged)
+            self.check(self.plan.after_restart)
             self.problems += self.members.exits()
         except (RuntimeError, OSError, AssertionError) as error:
             self.problems.append(f"{phase} has failed: {', '.join(self.members.exits()) or error}")
@@ -62,13 +66,26 @@ class Run:
             self.members.kill()
         self.problems += self.members.memory_failures()
 
+    def check(self, calm_checks):
+        for check in calm_checks:
+            try:
+                check(self.members, random.Random(self.plan.seed))
+            except (Refused, AssertionError) as error:
+                self.problems.append(f"the calm {check.__name__} has failed: {error}")
+
     def overload(self, store):
         self.members.throttle(self.plan)
-        peak = 0
+        if self.plan.application:
+            self.members.start_application()
+        peak, loss = 0, time.monotonic() + self.seconds * 2 / 3
         with Load(self.plan, store, self.members.cluster.ports, self.members.proxy_port, self.seconds) as load:
             while not load.light_client_is_done.wait(0.1) and not self.members.exits():
                 peak = max(peak, self.members.anonymous_bytes())
+                if self.plan.loses_member and time.monotonic() > loss and LOST_MEMBER in self.members.cluster.running:
+                    self.members.cluster.kill(LOST_MEMBER)
             self.problems += self.members.exits()
+            if load.problems:
+                self.members.log_metrics()
             load.has_ended.set()
             self.members.kill()
         self.problems += load.problems
@@ -137,9 +154,16 @@ def search(members, plans, options):
         sys.exit(f"FAILED: no seed has served {', '.join(unserved)}")
 
 
+def build_application():
+    project = ROOT / "Specs/Benchmarks"
+    subprocess.run(["dotnet", "build", project, "-c", "Release", "--nologo", "-v", "quiet"], check=True)
+    return str(project / "bin/Release/net11.0/ActorEtcd.Specs.Benchmarks")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--ours", required=True, type=program, help="the published actor-etcd")
+    parser.add_argument("--application", type=program, help="the program of Specs/Benchmarks; by default it is built")
     parser.add_argument("--seeds", nargs="+", type=seeds, help="such as 7 or 1..100; by default 100 new ones")
     parser.add_argument("--seconds", type=float, default=6, help="how long each seed's load lasts")
     parser.add_argument("--list", action="store_true", help="only print what the seeds draw")
@@ -151,9 +175,11 @@ def main():
     sys.stdout.reconfigure(line_buffering=True)
     if options.list:
         return print(*(f"seed {plan.seed}: {plan}" for plan in plans), sep="\n")
+    if not options.application and any(plan.application for plan in plans):
+        options.application = build_application()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with contextlib.ExitStack() as stack:
-        search(Members(options.ours, stack), plans, options)
+        search(Members(options.ours, options.application, stack), plans, options)
 
 
 if __name__ == "__main__":
