@@ -3,18 +3,23 @@ import contextlib
 import itertools
 import os
 
-from client import PATIENCE, drain, prefix, put, revision_of
+from client import PATIENCE, drain, prefix, put, refusals, revision_of
 from grpc_connection import field, first
 
-BURST_BYTES = 10_000_000
+# More than may be pending, and less than the share of the buffers that one address has.
+BURST_BYTES = 8_500_000
 BUSY_BYTES = 16_000_000
 
 
 def burst(members, random):
-    """All puts are in flight at once."""
-    count = random.choice((10, 100, 400))
-    with members.client(1) as client:
-        client.call_all("KV/Put", [put(b"burst", os.urandom(BURST_BYTES // count))] * count)
+    """All clients put at once. A single connection could not, because it has only a share of the buffers."""
+    count = random.choice((10, 30))
+    request = put(b"burst", os.urandom(BURST_BYTES // count))
+    with contextlib.ExitStack() as stack, refusals():
+        clients = [stack.enter_context(members.client(1)) for _ in range(count)]
+        drain(client.revision() for client in clients)
+        for call in [client.start("KV/Put", request) for client in clients]:
+            call.result()
 
 
 def quiet_watchers(members, random):

@@ -68,8 +68,11 @@ class Client:
     def call_all(self, method, requests, keep=None):
         """Has them all in flight at once."""
         with refusals():
-            start = self._channel.unary_unary(f"/etcdserverpb.{method}", response_deserializer=keep).future
-            return [call.result() for call in [start(request, timeout=TIMEOUT) for request in requests]]
+            return [call.result() for call in [self.start(method, request, keep) for request in requests]]
+
+    def start(self, method, request, keep=None):
+        call = self._channel.unary_unary(f"/etcdserverpb.{method}", response_deserializer=keep)
+        return call.future(request, timeout=TIMEOUT)
 
     def stream(self, method, *requests, before_reading=lambda: None, timeout=None):
         with refusals():
