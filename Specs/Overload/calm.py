@@ -7,7 +7,7 @@ from client import PATIENCE, drain, prefix, put, refusals, revision_of
 from grpc_connection import field, first
 
 # More than may be pending, and less than the share of the buffers that one address has.
-BURST_BYTES = 8_500_000
+BURST_BYTES = 7_200_000
 BUSY_BYTES = 16_000_000
 
 
