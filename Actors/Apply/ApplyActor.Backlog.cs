@@ -16,7 +16,7 @@ internal sealed partial class ApplyActor
 
     private bool _awaitsCheckpoint;
 
-    private long BacklogBytes => _bytesSinceCheckpoint + ((_index - _checkpointIndex) * Window.EntryOverheadBytes);
+    private long BacklogBytes => _bytesSinceCheckpoint + ((_index - _policy.Index) * Window.EntryOverheadBytes);
 
     /// <summary>What commands and rewrites have written since the last checkpoint. It lies outside the heap.</summary>
     private long RecordBytes => _applier.Store.AppendedBytes - _durableMark.AppendedBytes + NewlyRewrittenBytes;
@@ -27,11 +27,9 @@ internal sealed partial class ApplyActor
     /// Records count against the window, so that admission stops writes before applying has to stop reads too.
     /// On a full disk only the entries count, because the next delete must get in whatever the last one has written.
     /// </summary>
-    private long WindowedBytes => _hasCheckpointFailed
+    private long WindowedBytes => _policy.HasFailed
         ? BacklogBytes
         : Math.Max(BacklogBytes, Math.Min(HeldBytes, _settings.WindowBytes - KeptFreeBytes));
-
-    private bool IsCheckpointDueForWindow => HeldBytes >= _settings.WindowBytes / Window.CheckpointDivisor;
 
     /// <summary>The records without the tombstones, which the index bounds.</summary>
     private long ValueBytes => _applier.Store.PutBytes - _durableMark.PutBytes + NewlyRewrittenBytes;
@@ -41,7 +39,7 @@ internal sealed partial class ApplyActor
 
     // After a failed checkpoint, the entries that follow may be the ones that free the disk.
     private bool MustAwaitCheckpoint(LogEntry entry) => HeldBytes >= _settings.WindowBytes
-        && (_checkpointInProgress || !_hasCheckpointFailed || (ValueBytes >= _settings.WindowBytes && MayPut(entry)));
+        && (_policy.IsInProgress || !_policy.HasFailed || (ValueBytes >= _settings.WindowBytes && MayPut(entry)));
 
     private static bool MayPut(LogEntry entry)
     {
@@ -65,7 +63,7 @@ internal sealed partial class ApplyActor
     {
         _log.Warning("applying entry {0} is paused until the data volume has space for its values", _index + 1);
         _awaitsCheckpoint = true;
-        _nextCheckpointAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
+        _policy = _policy.Paused(Now);
     }
 
     // A spill makes every request wait for the disk. An entry may exceed the window by its own size without one.
@@ -80,9 +78,9 @@ internal sealed partial class ApplyActor
 
     private void ResumeAfterCheckpoint()
     {
-        _settings.Progress.HasFailed = _hasCheckpointFailed;
+        _settings.Progress.HasFailed = _policy.HasFailed;
         PublishBacklog();
-        if (IsCheckpointDueForWindow)
+        if (_policy.IsDueForWindow(HeldBytes))
         {
             TakeCheckpointWhenDue();
         }

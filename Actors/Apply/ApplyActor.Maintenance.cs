@@ -83,7 +83,7 @@ internal sealed partial class ApplyActor
         var store = _applier.Store;
         var wasCompacting = store.IsCompacting;
         ReclaimWhenFull();
-        if (!wasCompacting && !store.IsRewriting && !_hasCheckpointFailed && IsRewriteBudgetSpent)
+        if (!wasCompacting && !store.IsRewriting && !_policy.HasFailed && IsRewriteBudgetSpent)
         {
             TakeCheckpoint();
             return;
@@ -194,7 +194,7 @@ internal sealed partial class ApplyActor
 
     private void EndRewriting()
     {
-        if (_defragmenting.Count == 0 || (_applier.Store.IsDefragmenting && !_hasCheckpointFailed))
+        if (_defragmenting.Count == 0 || (_applier.Store.IsDefragmenting && !_policy.HasFailed))
         {
             return;
         }
@@ -214,11 +214,11 @@ internal sealed partial class ApplyActor
     {
         foreach (var waiting in _checkpointing)
         {
-            if (_hasCheckpointFailed && _settings.Space.IsFull)
+            if (_policy.HasFailed && _settings.Space.IsFull)
             {
                 waiting.TryFail(EtcdError.NoSpace);
             }
-            else if (!_hasCheckpointFailed && _applier.Store.IsDefragmenting)
+            else if (!_policy.HasFailed && _applier.Store.IsDefragmenting)
             {
                 // This checkpoint has made space for the remaining rewrites.
                 _defragmenting.Add(waiting);

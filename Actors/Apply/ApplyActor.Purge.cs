@@ -3,26 +3,11 @@ using Akka.Actor;
 
 namespace ActorEtcd.Apply;
 
-/// <content>Corrupt segments that no peer can repair, and the checkpoints that a purge needs.</content>
+/// <content>Corrupt segments that no peer can repair.</content>
 internal sealed partial class ApplyActor
 {
-    private static readonly TimeSpan CompactionCheckpointInterval = TimeSpan.FromMinutes(1);
-
     // At most one, because the scrubber waits for the response.
     private (PurgeSegment Request, IActorRef Requester)? _purge;
-    private TimeSpan _nextCompactionCheckpointAt = TimeSpan.MinValue;
-
-    private bool IsCheckpointDueForPurge => _applier.Store.Purged > _durableMark.Purged;
-
-    /// <summary>
-    /// A start can purge only what its checkpoint shows to be compacted, and a sole voter has no peer to recover from.
-    /// </summary>
-    private bool IsCheckpointDueForCompaction => _applier.Store.CompactRevision > _durableMark.CompactedTo
-        && _applier.Configuration.Voters.Length == 1
-        && _durableMark.LastSegment > 0
-        && _stateBytes == 0
-        && !_applier.Store.IsCompacting
-        && Context.System.Scheduler.HighResMonotonicClock >= _nextCompactionCheckpointAt;
 
     private void Begin(PurgeSegment request)
     {

@@ -55,17 +55,14 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
     // Bounded, because Raft limits the bytes that are sent but not yet applied.
     private readonly Queue<(ApplyCommitted Committed, IActorRef Raft)> _waiting = new();
     private readonly RepairRetryBudget _retries = new();
+
+    // Replaced as a whole when the leader's checkpoint is installed.
     private Applier _applier;
+
+    // The last applied entry, and the terms up to it. Only inside a batch are they ahead of the published view.
     private long _index;
     private long _term;
     private TermHistory _terms;
-    private long _checkpointIndex;
-    private long _neededIndex;
-    private long _bytesSinceCheckpoint;
-    private long _bytesInProgress;
-    private long _stateBytes;
-    private TimeSpan _nextCheckpointAt = TimeSpan.MinValue;
-    private bool _checkpointInProgress;
 
     public ApplyActor(
         Handover<Applier> applier,
@@ -81,7 +78,8 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _watchBacklog = new HubBacklog(settings.WatchBacklogBytes);
         _replicated = replicated;
         _settings = settings;
-        _index = _checkpointIndex = manifest.Index;
+        _index = manifest.Index;
+        _policy = new(settings, _index);
         _term = manifest.Term;
         _terms = manifest.Terms ?? TermHistory.From(_index, _term);
         _durableMark = MarkOf(manifest.Store) with { Purged = 0 };
@@ -426,7 +424,8 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         _applier.Store.Abandon(replace.Manifest.Store);
         var auth = _applier.Auth;
         _applier = replace.Applier;
-        _index = _checkpointIndex = replace.Manifest.Index;
+        _index = replace.Manifest.Index;
+        _policy = _policy with { Index = _index };
         _term = replace.Manifest.Term;
         _terms = replace.Manifest.Terms ?? TermHistory.From(_index, _term);
         _bytesSinceCheckpoint = _bytesInProgress = 0;
@@ -448,84 +447,8 @@ internal sealed partial class ApplyActor : UntypedActor, IWithTimers
         EndRewriting();
     }
 
-    // Each checkpoint rewrites the whole state, so a large state is saved only after at least as many log bytes.
-    private bool IsBehindCheckpointBy(double times) => _index - _checkpointIndex >= times * _settings.SnapshotCount
-        || _bytesSinceCheckpoint >= times * Math.Max(_settings.CheckpointBytes, _stateBytes);
-
-    private void RequireCheckpoint(long index)
-    {
-        _neededIndex = index;
-        TakeCheckpointWhenDue();
-    }
-
-    private void TakeCheckpointWhenDue()
-    {
-        var share = _applier.Configuration.Voters.Length > 2 ? CheckpointJitter.ShareAfter(_checkpointIndex, _settings.Member) : 1;
-        var isDueForStore = IsCheckpointDueForSpace || IsCheckpointDueForPurge || IsCheckpointDueForCompaction
-            || IsCheckpointDueForWindow;
-        if (!_checkpointInProgress
-            && (IsBehindCheckpointBy(share) || _checkpointIndex < _neededIndex || isDueForStore)
-            && Context.System.Scheduler.HighResMonotonicClock >= _nextCheckpointAt)
-        {
-            TakeCheckpoint();
-        }
-    }
-
-    private void TakeCheckpoint()
-    {
-        if (_checkpointInProgress)
-        {
-            return;
-        }
-
-        _checkpointInProgress = true;
-        _settings.Progress.Begin(Context.System.Scheduler.HighResMonotonicClock);
-        _bytesInProgress = _bytesSinceCheckpoint;
-        CountOnCheckpoint();
-        var manifest = new CheckpointManifest(_index, _term, _applier.Configuration, _applier.Store.Capture(), Bytes.Empty) { Terms = _terms };
-        _markInProgress = MarkOf(manifest.Store);
-        if (_markInProgress.CompactedTo > Math.Max(0, _durableMark.CompactedTo))
-        {
-            _nextCompactionCheckpointAt = Context.System.Scheduler.HighResMonotonicClock + CompactionCheckpointInterval;
-        }
-
-        _nextTrimAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
-        _listeners.Checkpoint.Tell(new TakeCheckpoint(manifest, _applier.CaptureState()));
-    }
-
     private void Capture(Pending<CapturedState> reply) =>
         reply.TryComplete(new(_views.Current, _applier.CaptureState(), _applier.Configuration) { Terms = _terms });
-
-    private void EndCheckpoint(CheckpointTaken taken)
-    {
-        _checkpointInProgress = false;
-        _checkpointIndex = Math.Max(_checkpointIndex, taken.Index);
-        _stateBytes = taken.StateBytes;
-        _bytesSinceCheckpoint -= _bytesInProgress;
-        _settings.Space.IsCheckpointOverdue = false;
-        _hasCheckpointFailed = false;
-        if (_markInProgress.Purged > _durableMark.Purged)
-        {
-            _log.Info("purged a corrupt segment; the next start does not need it");
-        }
-
-        _durableMark = _markInProgress;
-        _settings.Progress.End(Context.System.Scheduler.HighResMonotonicClock);
-        EndDefragment();
-        ResumeAfterCheckpoint();
-    }
-
-    // The WAL keeps all entries after the last checkpoint. It must not grow without bound while checkpoints fail.
-    private void FailCheckpoint()
-    {
-        _checkpointInProgress = false;
-        _nextCheckpointAt = Context.System.Scheduler.HighResMonotonicClock + ApplySettings.CheckpointRetry;
-        _settings.Space.IsCheckpointOverdue = IsBehindCheckpointBy(ApplySettings.CheckpointsMissedMax)
-            || Math.Max(BacklogBytes, ValueBytes) >= _settings.WindowBytes / 2;
-        _hasCheckpointFailed = true;
-        EndDefragment();
-        ResumeAfterCheckpoint();
-    }
 
     private sealed class ApplyWaiting : INodeMessage
     {
