@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Backup;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Backup.Format;
+using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Host.Backup.Writing;
 using ActorEtcd.Host.Config;
@@ -59,7 +60,7 @@ internal sealed class BackupPlugin : IBackupPlugin
         }
     }
 
-    public async Task<bool> HasTimelineAsync(ulong clusterId, CancellationToken cancellation)
+    public async Task<bool> HasTimelineAsync(ulong clusterId, MemberId member, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(KeyCheckTimeout);
@@ -67,12 +68,29 @@ internal sealed class BackupPlugin : IBackupPlugin
         {
             var directories = await _archive.ListDirectoriesAsync(deadline.Token).ConfigureAwait(false);
             var prefix = ObjectNames.DirectoryPrefix(clusterId);
-            return directories.Any(directory => directory.StartsWith(prefix, StringComparison.Ordinal));
+            return directories.Any(directory => directory.StartsWith(prefix, StringComparison.Ordinal))
+                || (await ReadAhead.AllAsync(directories, ListsMemberAsync, deadline.Token).ConfigureAwait(false))
+                    .Contains(true);
         }
         catch (Exception)
         {
             // The uploader reports what is wrong with the target, and the incident once it can read it.
             return false;
+        }
+
+        async Task<bool> ListsMemberAsync(string directory, CancellationToken token)
+        {
+            try
+            {
+                var tree = await RunTree.ReadAsync(_archive, directory, newest: 1, token).ConfigureAwait(false);
+                return tree.Runs.Values.Any(run =>
+                    run.Member == member.Value || run.Addresses?.Any(one => one.Member == member.Value) == true);
+            }
+            catch (BackupUnreadableException)
+            {
+                // Another cluster shares the URL, with a key or a release of its own.
+                return false;
+            }
         }
     }
 

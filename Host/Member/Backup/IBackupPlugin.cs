@@ -14,8 +14,11 @@ internal interface IBackupPlugin
     /// <summary>Fails the start if the target shows that the key file is missing or wrong. An unreachable target does not.</summary>
     Task CheckKeyAsync(ulong clusterId, CancellationToken cancellation);
 
-    /// <summary>Whether the target has a timeline of the cluster. An unreachable target has none.</summary>
-    Task<bool> HasTimelineAsync(ulong clusterId, CancellationToken cancellation);
+    /// <summary>
+    /// Whether the target has a timeline of the cluster, or one that ends with the member. A restore gives a cluster
+    /// another id, but its members those of a first start. An unreachable target has none.
+    /// </summary>
+    Task<bool> HasTimelineAsync(ulong clusterId, MemberId member, CancellationToken cancellation);
 
     void Start(
         ActorSystem system, EtcdNode node, BackupFeed feed, StartupSettings startup, IReadOnlyList<string> clientUrls);

@@ -20,7 +20,8 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
     public BackupStatus Status { get; } = new(TimeProvider.System);
 
     /// <inheritdoc cref="MemberLifecycle.FindBackup"/>
-    public static async Task<string?> FindAsync(BackupSettings? backup, ulong clusterId, CancellationToken cancellation)
+    public static async Task<string?> FindAsync(
+        BackupSettings? backup, StartDecision.Bootstrap first, CancellationToken cancellation)
     {
         if (backup is null)
         {
@@ -28,7 +29,8 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
         }
 
         var plugin = Load(backup, new BackupStatus(TimeProvider.System), static (_, _) => { });
-        var hasTimeline = await plugin.HasTimelineAsync(clusterId, cancellation).ConfigureAwait(false);
+        var hasTimeline = await plugin.HasTimelineAsync(first.Members.ClusterId, first.Self, cancellation)
+            .ConfigureAwait(false);
         await plugin.StopAsync(isGraceful: false).ConfigureAwait(false);
         return hasTimeline ? backup.Url.ToString() : null;
     }

@@ -54,7 +54,10 @@ internal sealed record DirectoryState(DirectoryCondition Condition, string Fault
     /// The only member, which has never served and needs no peer to do so. A member in log recovery can have the same
     /// member list, but does not serve.
     /// </summary>
-    public bool IsNewClusterOfOne => !HasLostLog && Known is { Members.Count: 1 } && Known.Find(Self)?.Name.Length == 0;
+    public bool IsNewClusterOfOne => !HasLostLog && Known is { Members.Count: 1 } && HasNeverServed;
+
+    /// <summary>A member publishes its name when it first has a quorum.</summary>
+    public bool HasNeverServed => Known?.Find(Self) is { Name.Length: 0 };
 
     /// <summary>Once started from this directory, the member serves without hearing from any peer.</summary>
     public bool ServesAlone =>

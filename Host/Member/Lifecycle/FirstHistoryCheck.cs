@@ -21,11 +21,17 @@ internal static class FirstHistoryCheck
         var (paths, urls) = (Refusals.PathsOf(settings), string.Join(',', settings.GivenPeerUrls()));
         var listed = settings.ForceNewCluster ? [] : responses.Where(peer => IsListed(settings, peer)).ToArray();
         var caller = FoundsAlone(settings, state, decision) ? evidence.Caller?.ToString() : null;
+        var founded = decision switch
+        {
+            StartDecision.Bootstrap first => first.Members.ClusterId,
+            StartDecision.Restart when IsStillFounding(settings, state) => state.ClusterId,
+            _ => null,
+        };
         var problem = decision switch
         {
             StartDecision.Bootstrap when evidence.OwnData is { } path => DirectoryProblems.DataNearby(paths.Data, path),
             StartDecision.Bootstrap when caller is not null => JoinProblems.Dialed(paths.Data, caller),
-            StartDecision.Bootstrap first when Array.Find(listed, peer => RunsAlone(peer, first)) is { } peer
+            _ when founded is { } id && Array.Find(listed, peer => RunsAlone(peer, id)) is { } peer
                 => JoinProblems.PeerRunsAlone(peer.Url, settings.Name, urls),
 
             // Founders that have started earlier may have begun that backup.
@@ -52,7 +58,12 @@ internal static class FirstHistoryCheck
 
     /// <summary>Whether peers that start at the same time can contradict the member once they listen.</summary>
     public static bool MayHaveRivals(StartupSettings settings, DirectoryState state) =>
-        state.WasAlwaysAlone && settings.InitialCluster.Keys.Any(name => name != settings.Name);
+        (state.WasAlwaysAlone || IsStillFounding(settings, state))
+        && settings.InitialCluster.Keys.Any(name => name != settings.Name);
+
+    // A founder writes its directory before it listens, and a supervisor restarts one that was refused afterwards.
+    private static bool IsStillFounding(StartupSettings settings, DirectoryState state) =>
+        !settings.IsJoining && state is { HasNeverServed: true, HasLostLog: false, Known.Members.Count: > 1 };
 
     private static bool FoundsAlone(StartupSettings settings, DirectoryState state, StartDecision decision) =>
         decision switch
@@ -69,8 +80,8 @@ internal static class FirstHistoryCheck
     private static bool IsListed(StartupSettings settings, PeerMemberList peer) =>
         settings.InitialCluster.Any(member => member.Key != settings.Name && member.Value.Contains(peer.Url));
 
-    private static bool RunsAlone(PeerMemberList peer, StartDecision.Bootstrap first) =>
-        peer.Members.Length == 1 && !IsOf(peer, first);
+    private static bool RunsAlone(PeerMemberList peer, ulong ownCluster) =>
+        peer.Members.Length == 1 && peer.ClusterId != ownCluster;
 
     private static bool IsOf(PeerMemberList peer, StartDecision.Bootstrap first) =>
         peer.ClusterId == first.Members.ClusterId;

@@ -44,8 +44,8 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     /// <summary>The <see cref="PeerMemberList.Instance"/> of its own responses; null if it gives none yet.</summary>
     public string? Instance { get; init; }
 
-    /// <summary>The backup's URL if it has a history of the cluster with that id; otherwise null.</summary>
-    public Func<ulong, CancellationToken, Task<string?>>? FindBackup { get; init; }
+    /// <summary>The backup's URL if it has a history of that cluster or member; otherwise null.</summary>
+    public Func<StartDecision.Bootstrap, CancellationToken, Task<string?>>? FindBackup { get; init; }
 
     /// <summary>For a directory that holds a snapshot, or etcd's restore of one.</summary>
     public long RevisionBump { get; init; } = BumpRequest.DefaultAmount;
@@ -97,8 +97,9 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     }
 
     /// <summary>
-    /// A member that is forced, or has never had a peer, asks the peers again once it listens and before it changes its
-    /// log. Of two such members that start at the same time, at least the one that listens later then finds the other.
+    /// A member that is forced, founds a cluster or has never had a peer asks the peers again once it listens and
+    /// before it changes its log. Of two such members that start at the same time, at least the one that listens later
+    /// then finds the other.
     /// </summary>
     /// <exception cref="StartRefusedException">The member must not start.</exception>
     public async Task ConfirmAsync(MemberStart start, CancellationToken cancellation)
@@ -110,9 +111,11 @@ internal sealed class MemberLifecycle(StartupSettings settings)
             Known = start.Known,
             HasLostLog = start.Directory.HasLostLog,
         };
-        if (!start.IsNew && (settings.ForceNewCluster || FirstHistoryCheck.MayHaveRivals(settings, state)))
+        if (settings.ForceNewCluster ? !start.IsNew : FirstHistoryCheck.MayHaveRivals(settings, state))
         {
-            var responses = await AskPeersAsync(state, JoinTimeout, cancellation).ConfigureAwait(false);
+            // The machines of other founders may still be off, and a quorum must not wait for them.
+            var timeout = settings.ForceNewCluster || state.WasAlwaysAlone ? JoinTimeout : ResponseTimeout;
+            var responses = await AskPeersAsync(state, timeout, cancellation).ConfigureAwait(false);
             var refusal = settings.ForceNewCluster
                 ? ForcedStartCheck.Refusal(settings, state, responses, new(settings, state, PeerUrls.Resolve))
                 : FirstHistoryCheck.Refusal(settings, state, new StartDecision.Restart(), responses, evidence: default);
@@ -262,7 +265,7 @@ internal sealed class MemberLifecycle(StartupSettings settings)
             evidence = evidence with { Caller = await caller.ConfigureAwait(false) };
         }
 
-        if (decision is StartDecision.Bootstrap first && FindBackup?.Invoke(first.Members.ClusterId, cancellation)
+        if (decision is StartDecision.Bootstrap first && FindBackup?.Invoke(first, cancellation)
             is { } finding && await finding.ConfigureAwait(false) is { } url)
         {
             // The other founders may have begun it after they were asked.

@@ -23,18 +23,19 @@ internal static class NearbyData
         var (data, discarded) = (settings.DataDirectory, settings.DiscardedDataDirectory);
         var parent = Path.GetDirectoryName(data) ?? data;
         var isDefault = settings.HasDefaultDataDirectory;
-        string[] candidates = [discarded ?? parent, parent, .. DirectoriesIn(parent), .. DirectoriesIn(data)];
+        string[] candidates =
+        [
+            discarded ?? parent, parent, .. DirectoriesIn(parent), .. DirectoriesIn(data), .. WithOtherNames(settings),
+        ];
         return candidates.Except([data]).FirstOrDefault(path => IsUnusedWith(path, (name, id, urls) =>
             (isDefault && path == discarded)
-            || (IsOwn(urls) && (!IsBeside(path) || IsOfName(path, name)))
-            || (isDefault && IsBeside(path) && IsOfName(path, name) && HasMoved(id, urls))));
+            || Path.GetDirectoryName(path) == data
+            || (IsOwn(urls) && (path == discarded || path == parent || IsOfName(path, name)))
+            || (isDefault && IsOfName(path, name) && HasMoved(id, urls))));
 
-        // Only there can data have been moved away on purpose, by a new name for its directory.
-        bool IsBeside(string path) => path != discarded && Path.GetDirectoryName(path) == parent;
-
-        bool IsOfName(string path, string name) => Path.GetFileName(path) is var last
-            && (last == Path.GetFileName(data).Replace(settings.Name, name, Ordinal)
-                || (isDefault && (last == name + Suffix || last is "default")));
+        // Any other path may have been chosen to move the data away.
+        bool IsOfName(string path, string name) => DiffersByName(path, name, data, settings.Name)
+            || (isDefault && Path.GetFileName(path) is var last && (last == name + Suffix || last is "default"));
 
         // As text: a changed name leaves the URLs as they are, and a first try at localhost is not a later member at
         // 127.0.0.1.
@@ -45,6 +46,30 @@ internal static class NearbyData
             && id == ClusterIdentity.MemberId(urls, settings.InitialClusterToken)
             && urls.Select(PeerUrl.Parse).Any(url => url is { Host: not "localhost", Port: var port }
                 && settings.GivenPeerUrls().Any(own => PeerUrl.Parse(own)?.Port == port));
+    }
+
+    /// <summary>Whether the path becomes the other when some occurrences of its name become the other name.</summary>
+    private static bool DiffersByName(ReadOnlySpan<char> path, string name, ReadOnlySpan<char> other, string otherName)
+    {
+        for (var at = path.CommonPrefixLength(other); at >= 0 && name.Length > 0 && name != otherName; at--)
+        {
+            if (path[at..].StartsWith(name) && other[at..].StartsWith(otherName)
+                && DiffersByName(path[(at + name.Length)..], name, other[(at + otherName.Length)..], otherName))
+            {
+                return true;
+            }
+        }
+
+        return path.SequenceEqual(other);
+    }
+
+    /// <summary>For a path such as <c>NAME/data</c>, the same below the directories beside <c>NAME</c>.</summary>
+    private static IEnumerable<string> WithOtherNames(StartupSettings settings)
+    {
+        var (parent, last) = (Path.GetDirectoryName(settings.DataDirectory), Path.GetFileName(settings.DataDirectory));
+        return Path.GetFileName(parent)?.Contains(settings.Name, Ordinal) == true
+            ? DirectoriesIn(Path.GetDirectoryName(parent)!).Select(other => Path.Combine(other, last))
+            : [];
     }
 
     private static string[] DirectoriesIn(string path)

@@ -54,7 +54,7 @@ internal sealed class StartDecider
         DirectoryCondition.Foreign => false,
         DirectoryCondition.Intact =>
             settings.ForceNewCluster || settings.IsJoining || state.HasLostLog || state.ServesAlone
-                || HasNeverServed(state),
+                || state.HasNeverServed,
         _ => true,
     };
 
@@ -83,9 +83,6 @@ internal sealed class StartDecider
         return FirstHistoryCheck.Refusal(settings, state, decision, peers, evidence) ?? decision;
     }
 
-    // A member publishes its name when it first has a quorum.
-    private static bool HasNeverServed(DirectoryState state) => state.Known?.Find(state.Self) is { Name.Length: 0 };
-
     private StartDecision Decide() => _state.Condition switch
     {
         _ when _state.ClusterId is null && OtherClusters.BeforeJoin() is { } refusal => refusal,
@@ -98,7 +95,7 @@ internal sealed class StartDecider
         _ when KnowsItIsRemoved => new StartDecision.Removed(),
         _ when _state.IsForked && !IsNewlyForced =>
             new StartDecision.Refuse(HistoryProblems.Forked()) { IsOutdated = true },
-        _ when HasNeverServed(_state) && OtherClusters.BeforeFirstLaunch(_settings, _state) is { } refusal => refusal,
+        _ when _state.HasNeverServed && OtherClusters.BeforeFirstLaunch(_settings, _state) is { } refusal => refusal,
         _ when SoleVoterCheck.Refusal(_settings, _state, _witnesses) is { } refusal => refusal,
         DirectoryCondition.Intact => Restart(),
         DirectoryCondition.Repairable when _peers.Length > 0 => Restart(),

@@ -59,8 +59,7 @@ internal static class ServerStartup
                 + $"{options.DataDirectory}; restore the file, or set data-dir in it");
         }
 
-        if (options.Flags is { } flags
-            && Array.Find(ChoosesCluster, name => flags.Discarded.ContainsKey(name) && !flags.IsGiven(name)) is { } lost)
+        if (options.Flags is { } flags && Array.Find(ChoosesCluster, name => IsLost(flags, name)) is { } lost)
         {
             throw new ConfigException(
                 $"--{lost} is given, but only {flags.File} counts, so this member would found another cluster; "
@@ -69,6 +68,11 @@ internal static class ServerStartup
 
         _ = options.IsJoining ? ServerOptionsReader.CheckJoin(options) : ServerOptionsReader.CheckBootstrap(options);
     }
+
+    // A list of one URL means a cluster of one, which the member founds without it too.
+    private static bool IsLost(FlagValues flags, string name) => !flags.IsGiven(name)
+        && flags.Discarded.TryGetValue(name, out var value)
+        && (name != "initial-cluster" || value.Contains(',', StringComparison.Ordinal));
 
     private static Dictionary<string, ImmutableArray<string>> UrlsByName(ImmutableArray<InitialMember> cluster) =>
         cluster.ToDictionary(static member => member.Name, static member => TextsOf(member.PeerUrls));

@@ -96,6 +96,21 @@ public sealed class FirstHistorySpec : IDisposable
     }
 
     [Fact]
+    public async Task Founder_finds_a_lone_peer_that_has_started_with_it_once_it_listens_and_at_its_restart()
+    {
+        var lifecycle = _rig.Lifecycle(_rig.Three);
+        using (MemberStart start = await lifecycle.StartAsync())
+        {
+            await lifecycle.ConfirmAsync(start, default);
+            _rig.B.Members = MemberTable.Of(0xc1, [new(new MemberId(0xb), "b", [_rig.B.Url], [])]);
+
+            await Assert.ThrowsAsync<StartRefusedException>(() => lifecycle.ConfirmAsync(start, default));
+        }
+
+        Assert.Contains("runs a cluster of its own", await _rig.RefusalAsync(_rig.Three), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Member_that_ran_alone_does_not_take_its_own_response_for_a_peer()
     {
         (_rig.B.Members, _rig.B.Instance) = ((await _rig.StartAsync(_rig.Alone)).Known, "own");
@@ -126,6 +141,9 @@ public sealed class FirstHistorySpec : IDisposable
     [InlineData("etcd", "etcd/data")]
     [InlineData("etcd/a.etcd", "etcd/new.etcd")]
     [InlineData("etcd/a", "etcd/new")]
+    [InlineData("etcd/a.renew", "etcd/new.renew")]
+    [InlineData("etcd/data-a", "etcd/data-new")]
+    [InlineData("etcd/a/data", "etcd/new/data")]
     [InlineData("discarded", "other")]
     public async Task Given_directory_is_refused_if_one_edit_leads_there_from_own_data(string existing, string empty)
     {
@@ -139,6 +157,14 @@ public sealed class FirstHistorySpec : IDisposable
         Assert.Contains(_rig.PathOf(existing), await _rig.RefusalAsync(edited), StringComparison.Ordinal);
         Directory.Move(_rig.PathOf($"{existing}/member"), _rig.PathOf("away"));
         Assert.True((await _rig.StartAsync(edited)).IsNew);
+    }
+
+    [Fact]
+    public async Task Directory_is_refused_if_data_at_any_url_is_one_level_below()
+    {
+        await _rig.StartAsync(AloneAt("http://localhost:1") with { DataDirectory = _rig.PathOf("etcd/data/restored") });
+
+        Assert.Contains("restored", await _rig.RefusalAsync(_rig.Alone), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -26,6 +26,7 @@ public sealed class StartOracleSpec(ITestOutputHelper output)
     [InlineData(nameof(StartSite.Blindness.NearbyData))]
     [InlineData(nameof(StartSite.Blindness.LonePeers))]
     [InlineData(nameof(StartSite.Blindness.Backup))]
+    [InlineData(nameof(StartSite.Blindness.LatePeers))]
     public void Start_that_overlooks_evidence_is_found_out(string blindness) => Assert.Contains(
         Enumerable.Range(1, 400).SelectMany(seed => Run(seed, Enum.Parse<StartSite.Blindness>(blindness)).Violations),
         static violation => violation.Contains("second history", StringComparison.Ordinal));

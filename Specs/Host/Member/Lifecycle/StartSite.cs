@@ -19,8 +19,11 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
 
     private readonly bool _hasBackup = random.Next(2) == 0;
 
-    /// <summary>The clusters that were founded since the site was last torn down.</summary>
-    private readonly HashSet<ulong> _backedUp = [];
+    /// <summary>The clusters that have served since the site was last torn down, with their last members.</summary>
+    private readonly Dictionary<ulong, MemberTable> _backedUp = [];
+
+    /// <summary>Whether the machines start together, so that each decides before any of them listens.</summary>
+    private bool _isSimultaneous;
 
     /// <summary>The evidence that is kept from the decision, as a planted bug.</summary>
     public enum Blindness
@@ -30,6 +33,7 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
         NearbyData,
         LonePeers,
         Backup,
+        LatePeers,
     }
 
     public bool HasMistake { get; set; }
@@ -90,7 +94,10 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
             (machine.Self, machine.Data) = Lone(hasDefaults ? DefaultUrl : machine.Url, machine.Name);
         }
 
+        _isSimultaneous = random.Next(2) == 0;
         StartAllWithCommonList();
+        _isSimultaneous = false;
+        Array.ForEach(Shuffled(_machines.Except(Running)), Start);
         RestartSome();
     }
 
@@ -108,13 +115,9 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
     /// <summary>They keep their flags, and their backup stays.</summary>
     public void WipeAll()
     {
-        History first = _machines[0].Data!;
         Array.ForEach(_machines, static machine => machine.Wipe());
         Array.ForEach(_hasBackup ? Shuffled(_machines) : [], Start);
-
-        // After a restore, the flags lead to another id, which the backup cannot tell from a stranger's.
-        Check(Running.All(machine => machine.Data?.Table.ClusterId != first.Table.ClusterId),
-            "a second history is served beside the backup");
+        Check(!Running.Any(HasQuorum), "a second history is served beside the backup");
     }
 
     private static (MemberId, History) Lone(string url, string name)
@@ -189,45 +192,62 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
                 break;
         }
 
+        if (_isSimultaneous && blindness != Blindness.LatePeers && IsRefusedOnceListening(machine))
+        {
+            Refusals++;
+            return;
+        }
+
         machine.IsRunning = true;
         foreach (var peer in Running.Where(HasQuorum))
         {
-            _backedUp.Add(peer.Data!.Table.ClusterId);
+            _backedUp[peer.Data!.Table.ClusterId] = peer.Data.Table;
             peer.Data!.Put(peer.Data.Table.Find(peer.Self)! with { Name = peer.Name });
         }
 
         Check(Running.DistinctBy(static peer => peer.Data).Count() == 1, $"{machine.Name} runs a second history");
     }
 
+    private static StartupSettings SettingsOf(Machine machine) => new()
+    {
+        DataDirectory = "/data",
+        Name = machine.Name,
+        PeerUrls = [machine.Url],
+        InitialCluster = machine.Listed.ToDictionary(
+            static one => one.Name, static one => ImmutableArray.Create(one.Url)),
+        IsJoining = machine.Joins,
+        ExitIfBootstrapped = true,
+        MatchAllMembers = true,
+    };
+
+    private PeerMemberList[] ResponsesFor(Machine machine) =>
+    [
+        .. from peer in Running
+           where machine.Listed.Contains(peer) || machine.Data?.Lists(peer) == true
+           let table = peer.Data!.Table
+           where blindness != Blindness.LonePeers || table.Members.Count > 1
+           select new PeerMemberList(table.ClusterId, [.. table.Members.Values], "3.7.0")
+           {
+               Url = peer.Url,
+               HasLeader = HasQuorum(peer),
+           },
+    ];
+
+    private bool IsRefusedOnceListening(Machine machine)
+    {
+        var (settings, state, restart) = (SettingsOf(machine), StateOf(machine), new StartDecision.Restart());
+        return FirstHistoryCheck.MayHaveRivals(settings, state)
+            && FirstHistoryCheck.Refusal(settings, state, restart, ResponsesFor(machine), default) is not null;
+    }
+
     private StartDecision Decide(Machine machine)
     {
-        var state = StateOf(machine);
-        var settings = new StartupSettings
-        {
-            DataDirectory = "/data",
-            Name = machine.Name,
-            PeerUrls = [machine.Url],
-            InitialCluster = machine.Listed.ToDictionary(
-                static one => one.Name, static one => ImmutableArray.Create(one.Url)),
-            IsJoining = machine.Joins,
-            ExitIfBootstrapped = true,
-            MatchAllMembers = true,
-        };
-        PeerMemberList[] responses =
-        [
-            .. from peer in Running
-               where machine.Listed.Contains(peer) || machine.Data?.Lists(peer) == true
-               let table = peer.Data!.Table
-               where blindness != Blindness.LonePeers || table.Members.Count > 1
-               select new PeerMemberList(table.ClusterId, [.. table.Members.Values], "3.7.0")
-               {
-                   Url = peer.Url,
-                   HasLeader = HasQuorum(peer),
-               },
-        ];
+        var (settings, state) = (SettingsOf(machine), StateOf(machine));
+        PeerMemberList[] responses = _isSimultaneous ? [] : ResponsesFor(machine);
         var evidence = new StartEvidence(machine.HasDataNearby && blindness != Blindness.NearbyData ? "/old" : null);
         var decision = StartDecider.Decide(settings, state, responses, evidence: evidence);
-        bool isBackedUp = decision is StartDecision.Bootstrap first && _backedUp.Contains(first.Members.ClusterId);
+        bool isBackedUp = decision is StartDecision.Bootstrap first
+            && _backedUp.Any(one => one.Key == first.Members.ClusterId || one.Value.Find(first.Self) is not null);
         isBackedUp &= _hasBackup && blindness != Blindness.Backup;
         evidence = evidence with { Backup = isBackedUp ? "url" : null };
         if (!FirstHistoryCheck.AwaitsCallers(settings, state, decision))

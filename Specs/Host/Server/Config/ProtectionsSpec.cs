@@ -68,6 +68,14 @@ public sealed class ProtectionsSpec : IDisposable
         Assert.Contains($"{file} has no settings", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void First_start_whose_file_discards_a_cluster_of_one_is_allowed()
+    {
+        var flags = Parse($"--config-file={Write("name: a")} --initial-cluster=a=http://localhost:2380");
+
+        Assert.Null(Record.Exception(ServerStartup.SettingsOf(ServerOptionsReader.Read(flags)).CheckInitialCluster!));
+    }
+
     [Theory]
     [InlineData("initial-cluster-state", "existing")]
     [InlineData("initial-cluster", "default=http://localhost:2380,b=http://localhost:1")]
