@@ -65,6 +65,7 @@ internal static class LockCommand
 
     private static async Task ExecuteAsync(CtlContext context, Session session, Claim claim, string[] command)
     {
+        // They replace those of an outer lock, whose fencing revision would be too low for this one.
         KeyValuePair<string, string>[] variables =
         [
             new("ETCD_LOCK_KEY", LosslessUtf8.Decode(claim.Key.Span)),
@@ -72,13 +73,11 @@ internal static class LockCommand
             new("ETCD_LOCK_FENCING_REV", claim.FencingRevision.ToString(CultureInfo.InvariantCulture)),
         ];
 
-        // As in etcd, an inherited variable takes precedence.
-        var added = variables.Where(variable => context.Console.Variable(variable.Key) is null);
         ChildExit exit;
         try
         {
             using var tree = new ProcessTree(ownsProcess: context.Console.IsProcess);
-            added = added.Concat(tree.Variables);
+            var added = variables.Concat(tree.Variables);
             exit = await context.Console.ExecuteAsync(command, added, process => SuperviseAsync(context, session, tree, process))
                 .ConfigureAwait(false);
         }

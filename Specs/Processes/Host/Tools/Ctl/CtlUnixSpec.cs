@@ -50,6 +50,14 @@ public sealed class CtlUnixSpec(ServerFixture fixture) : IClassFixture<ServerFix
         await RunAsync("""OUTER=$'\xf6' ctl lock $'l\xfc' -- sh -c 'echo "$0 $OUTER ${ETCD_LOCK_KEY%/*}"' $'\xe4'"""));
 
     [Fact]
+    public async Task Command_below_two_locks_gets_the_variables_of_the_inner_one() => Assert.Equal(
+        "inner higher\n",
+        await RunAsync("""
+            export ETCD_LOCK_KEY=outer/1 ETCD_LOCK_FENCING_REV=1
+            ctl lock inner -- sh -c '[ "$ETCD_LOCK_FENCING_REV" -gt 1 ] && echo "${ETCD_LOCK_KEY%/*} higher"'
+            """));
+
+    [Fact]
     public async Task Command_has_default_signal_actions_but_for_an_ignored_hangup_and_its_status_is_reported() => Assert.Equal(
         "SigBlk:\t0000000000000000\nSigIgn:\t0000000000000001\n0\nError: signal: killed\n255\n",
         await RunAsync("""
