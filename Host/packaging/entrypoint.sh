@@ -17,10 +17,16 @@ case ${0##*/}:${1:--} in
     ;;
 esac
 
-flags='' previous='' peer_urls=${ETCD_INITIAL_ADVERTISE_PEER_URLS:-}
+flags='' previous='' peer_urls=${ETCD_INITIAL_ADVERTISE_PEER_URLS:-} client_urls=${ETCD_ADVERTISE_CLIENT_URLS:-}
 for argument; do
-  case $previous in -*initial-advertise-peer-urls) peer_urls=$argument ;; esac
-  case $argument in -*initial-advertise-peer-urls=*) peer_urls=${argument#*=} ;; esac
+  case $previous in
+    -*initial-advertise-peer-urls) peer_urls=$argument ;;
+    -*advertise-client-urls) client_urls=$argument ;;
+  esac
+  case $argument in
+    -*initial-advertise-peer-urls=*) peer_urls=${argument#*=} ;;
+    -*advertise-client-urls=*) client_urls=${argument#*=} ;;
+  esac
   previous=$argument
   case $argument in
     -*)
@@ -47,17 +53,25 @@ expects_peers() {
   esac
 }
 
+# The scheme of a listener that is advertised at $1, with the certificate file $2 or the flag $3. Without a certificate,
+# a proxy in front ends TLS.
+scheme() {
+  if [ "${1#*https://}" != "$1" ] && { [ -n "$2" ] || has_flag "$3"; }; then echo https; else echo http; fi
+}
+
 # A command that was written for etcd's image gets etcd's defaults: a listener that it does not mention stays on localhost.
 if [ "${ACTOR_ETCD_IMAGE_COMMAND:-}" = etcd ] ||
   { [ "${0##*/}" = etcd ] && has_flag data-dir listen-client-urls advertise-client-urls listen-peer-urls; }; then
   [ "$PWD" != / ] || cd "$volume"
 elif ! has_file; then
-  has_flag listen-client-urls || export ETCD_LISTEN_CLIENT_URLS="${ETCD_LISTEN_CLIENT_URLS-http://0.0.0.0:2379}"
+  clients=$(scheme "$client_urls" "${ETCD_CERT_FILE:-}" cert-file)
+  peers=$(scheme "$peer_urls" "${ETCD_PEER_CERT_FILE:-}" peer-cert-file)
+  has_flag listen-client-urls || export ETCD_LISTEN_CLIENT_URLS="${ETCD_LISTEN_CLIENT_URLS-$clients://0.0.0.0:2379}"
   has_flag advertise-client-urls || export ETCD_ADVERTISE_CLIENT_URLS="${ETCD_ADVERTISE_CLIENT_URLS-http://localhost:2379}"
 
   # Auth does not protect the peer port, and other containers reach it without -p.
   if expects_peers && ! has_flag listen-peer-urls; then
-    export ETCD_LISTEN_PEER_URLS="${ETCD_LISTEN_PEER_URLS-http://0.0.0.0:2380}"
+    export ETCD_LISTEN_PEER_URLS="${ETCD_LISTEN_PEER_URLS-$peers://0.0.0.0:2380}"
   fi
 fi
 

@@ -57,6 +57,23 @@ public sealed partial class ImageSpec : IDisposable
         => Assert.Equal(host, Assert.Single((await StartAsync(command)).Options.ListenPeerUrls).Host);
 
     [Theory]
+    [InlineData("IMAGE --advertise-client-urls https://m:2379 --cert-file c", "https", "http")]
+    [InlineData("ETCD_CERT_FILE=c ETCD_ADVERTISE_CLIENT_URLS=https://m:2379 IMAGE", "https", "http")]
+    [InlineData("IMAGE --advertise-client-urls=https://proxy:2379", "http", "http")]
+    [InlineData("IMAGE --initial-advertise-peer-urls=https://m:2380 --peer-cert-file=c", "http", "https")]
+    [InlineData("IMAGE --peer-cert-file=c", "http", "http")]
+    public async Task Listener_has_tls_if_it_is_advertised_so_and_has_a_certificate(
+        string command, string clients, string peers)
+    {
+        string advertised = peers == "http" ? " --initial-advertise-peer-urls=http://m:2380" : "";
+
+        var variables = (await StartAsync(command + advertised)).Variables;
+
+        Assert.Equal($"{clients}://0.0.0.0:2379", variables["ETCD_LISTEN_CLIENT_URLS"]);
+        Assert.Equal($"{peers}://0.0.0.0:2380", variables["ETCD_LISTEN_PEER_URLS"]);
+    }
+
+    [Theory]
     [InlineData($"IMAGE /usr/local/bin/etcd {Urls}")]
     [InlineData($"IMAGE etcd {Urls}")]
     [InlineData($"etcd {Urls}")]
