@@ -27,7 +27,8 @@ internal static class StandbyProblems
 
         if (status.SourceError.Length > 0)
         {
-            problems.Add($"cannot use the source: {status.SourceError}; check it and the --standby flags");
+            problems.Add($"cannot use the source: {status.SourceError}; check it and the --standby flags. "
+                + "Until then, this standby keeps its former passwords and users");
             return problems;
         }
 

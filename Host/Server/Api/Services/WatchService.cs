@@ -188,7 +188,8 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
                 while (sink.TryRead(out var update))
                 {
                     // The token belongs to the stream, and etcd's clients do not resume a watcher that is cancelled.
-                    if (update.Refusal == EtcdError.InvalidAuthToken)
+                    // One that was opened before auth was enabled has no token, although its client may have a login.
+                    if (update.Refusal is EtcdError.InvalidAuthToken or EtcdError.UserEmpty)
                     {
                         return End(Refusals.LoginEnded);
                     }

@@ -34,7 +34,8 @@ public sealed class StandbyAccessSpec
             await GuardedServer.EnableAsync(atSource);
         }
 
-        Assert.True((await watch.ReadAsync()).Canceled);
+        var end = await Assert.ThrowsAsync<GrpcCallException>(() => watch.ReadAsync());
+        Assert.Equal("etcdserver: invalid auth token", end.Detail);
         await Task.WhenAll(source.KillAsync(), standby.TerminateAsync());
         await standby.StartAndWaitAsync();
         await standby.AssertRefusedAsync(

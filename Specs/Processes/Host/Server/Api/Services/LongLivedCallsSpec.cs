@@ -26,13 +26,14 @@ public sealed class LongLivedCallsSpec(GuardedFixture fixture) : IClassFixture<G
     private EtcdChannel Channel => fixture.Server.Channel;
 
     [Fact]
-    public async Task Watch_ends_when_auth_is_enabled()
+    public async Task Watch_ends_as_unavailable_when_auth_is_enabled()
     {
         await using var server = await SingleServer.StartAsync(ServerKind.ActorEtcd, GuardedServer.CheapHashes);
         await using var watch = await WatchAsync(server.Channel, "k", GuardedServer.Anonymous);
         await GuardedServer.EnableAsync(server.Channel);
         await server.Channel.UntilDoneAsync(EtcdMethods.Put, new PutRequest { Key = Key("k") }, await GuardedServer.LoginAsync(server.Channel, "root", "root"));
-        Assert.Equal("rpc error: code = InvalidArgument desc = etcdserver: user name is empty", (await watch.ReadAsync().WaitAsync(WaitTimeout)).CancelReason);
+        var end = await Assert.ThrowsAsync<GrpcCallException>(() => watch.ReadAsync().WaitAsync(WaitTimeout));
+        Assert.Equal((StatusCode.Unavailable, "etcdserver: invalid auth token"), (end.Code, end.Detail));
     }
 
     [Fact]
