@@ -83,6 +83,14 @@ public readonly struct Bytes : IEquatable<Bytes>, IComparable<Bytes>
 
     public override string ToString() => Encoding.UTF8.GetString(_memory.Span);
 
+    /// <summary>For messages: the beginning in quotes, with escapes for control characters.</summary>
+    internal string Quoted()
+    {
+        const int BytesMax = 200;
+        var text = Problems.PrintableText.Line(Encoding.UTF8.GetString(Span[..Math.Min(Length, BytesMax)]));
+        return Length > BytesMax ? $"\"{text}\"..." : $"\"{text}\"";
+    }
+
     /// <summary>Rejects a null where treating it as empty would select other keys than the caller meant.</summary>
     internal Bytes NotNull(string parameter) => IsNull ? throw new ArgumentNullException(parameter) : this;
 }

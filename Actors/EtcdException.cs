@@ -35,13 +35,32 @@ public sealed class EtcdException : Exception
             or EtcdError.Timeout or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost
             or EtcdError.TimeoutWaitAppliedIndex;
 
+    /// <summary>
+    /// Whether the same request may succeed soon, as after an election, an overload or a lost connection. Repeat a
+    /// write only if it is safe to repeat, or if <see cref="MayHaveBeenApplied"/> is false.
+    /// </summary>
+    /// <remarks>
+    /// False for <see cref="EtcdError.Stopped"/>, so that a loop ends with its application, and for
+    /// <see cref="EtcdError.NotLeader"/>, which means that an election's leadership has ended.
+    /// </remarks>
+    public bool IsTransient => Error is EtcdError.NoLeader or EtcdError.LeaderChanged
+        or EtcdError.TooManyRequests or EtcdError.Unhealthy or EtcdError.StandbyLoading or EtcdError.StandbyStale
+        or EtcdError.Timeout or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost
+        or EtcdError.TimeoutWaitAppliedIndex;
+
     /// <summary>What a remote client is told after the error's text. Null for etcd's own refusals, whose texts clients compare.</summary>
     internal string? Reason { get; private init; }
 
+    /// <summary>What the message says after the error's name.</summary>
+    internal string? Detail => Message.Split(": ", 3) is [_, _, var detail] ? detail : null;
+
     internal static EtcdException WithReason(EtcdError error, string? reason) => reason is null ? new(error) : new(error, reason) { Reason = reason };
+
+    /// <summary>This error, with a text before its details.</summary>
+    internal EtcdException About(string subject) => new(Error, Detail is null ? subject : $"{subject}: {Detail}");
 
     /// <summary>This error, for a write whose outcome is unknown although the error is usually a refusal.</summary>
     internal EtcdException WithUnknownOutcome() => MayHaveBeenApplied
         ? this
-        : new(Error, Message.Split(": ", 3) is [_, _, var detail] ? $"{detail}; {UnknownOutcome}" : UnknownOutcome);
+        : new(Error, Detail is null ? UnknownOutcome : $"{Detail}; {UnknownOutcome}");
 }

@@ -99,7 +99,12 @@ public sealed partial class EtcdNode
     private ValueTask<OpResult> TxnAsync(TxnRequest request, int ranges, Credentials credentials, IRemoteCaller? caller)
     {
         var keys = ranges > 0 ? AddResultKeys(ComparedKeysOf(request), request) : 0;
-        Refuse(ranges > 1 && keys > Settings.TxnReadKeysMax ? EtcdError.RequestTooLarge : EtcdError.None);
+        if (ranges > 1 && keys > Settings.TxnReadKeysMax)
+        {
+            throw new EtcdException(
+                EtcdError.RequestTooLarge, $"several ranges may read {Settings.TxnReadKeysMax} keys together");
+        }
+
         if (TxnReads.IsReadOnly(request))
         {
             return ReadAsync(request, TxnReads.IsSerializable(request), ReadTxn, credentials, caller);

@@ -8,4 +8,9 @@ public sealed record Member(
     string Name,
     ImmutableArray<string> PeerUrls,
     ImmutableArray<string> ClientUrls,
-    bool IsLearner = false);
+    bool IsLearner = false)
+{
+    public override string ToString()
+        => $"Member {{ Id = {Id}, Name = {Name}, PeerUrls = {PeerUrls.Listed()}, "
+            + $"ClientUrls = {ClientUrls.Listed()}, IsLearner = {IsLearner} }}";
+}

@@ -7,7 +7,12 @@ namespace ActorEtcd.Messages;
 public sealed record TxnRequest(
     ImmutableArray<Compare> Compares,
     ImmutableArray<RequestOp> Success,
-    ImmutableArray<RequestOp> Failure) : RequestOp;
+    ImmutableArray<RequestOp> Failure) : RequestOp
+{
+    public override string ToString()
+        => $"TxnRequest {{ Compares = {Compares.Listed()}, Success = {Success.Listed()}, "
+            + $"Failure = {Failure.Listed()} }}";
+}
 
 /// <summary>etcd: <c>TxnResponse</c>.</summary>
 public sealed record TxnResult(long Revision, bool Succeeded, ImmutableArray<OpResult> Responses) : OpResult(Revision);

@@ -48,7 +48,7 @@ internal sealed class TxnWrites
         {
             if (operation is PutRequest put)
             {
-                RefuseIf(!_puts.Add(put.Key));
+                RefuseIf(!_puts.Add(put.Key), put.Key, "twice");
                 _visited.Add(put.Key);
             }
         }
@@ -63,7 +63,11 @@ internal sealed class TxnWrites
 
         foreach (var operation in operations)
         {
-            RefuseIf(operation is DeleteRangeRequest delete && OverlapsPut(delete));
+            if (operation is DeleteRangeRequest delete)
+            {
+                var put = FirstPutIn(delete);
+                RefuseIf(!put.IsEmpty, put, "and deletes it");
+            }
         }
     }
 
@@ -79,24 +83,25 @@ internal sealed class TxnWrites
         hidden.ForEach(key => _puts.Add(key));
     }
 
-    private bool OverlapsPut(DeleteRangeRequest delete)
+    /// <returns>Empty if there is none.</returns>
+    private Bytes FirstPutIn(DeleteRangeRequest delete)
     {
         if (delete.RangeEnd.IsEmpty)
         {
-            return _puts.Contains(delete.Key);
+            return _puts.Contains(delete.Key) ? delete.Key : Bytes.Empty;
         }
 
         // etcd compares the range end literally here, so an open-ended delete conflicts with no put.
         return _order.Compare(delete.Key, delete.RangeEnd) < 0
-            && _puts.GetViewBetween(delete.Key, delete.RangeEnd).Min is { IsEmpty: false } lowest
-            && lowest != delete.RangeEnd;
+            && _puts.GetViewBetween(delete.Key, delete.RangeEnd).Min is var lowest
+            && lowest != delete.RangeEnd ? lowest : Bytes.Empty;
     }
 
-    private static void RefuseIf(bool overlaps)
+    private static void RefuseIf(bool overlaps, Bytes key, string how)
     {
         if (overlaps)
         {
-            throw new EtcdException(EtcdError.DuplicateKey);
+            throw new EtcdException(EtcdError.DuplicateKey, $"the transaction puts {key.Quoted()} {how}");
         }
     }
 }

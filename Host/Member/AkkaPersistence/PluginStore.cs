@@ -219,11 +219,6 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
         return result;
     }
 
-    private bool IsOutage(Exception failure) => !system.WhenTerminated.IsCompleted && IsTransient(failure);
-
-    internal static bool IsTransient(Exception failure) => failure is NodeFailedException or EtcdException
-    {
-        Error: EtcdError.NoLeader or EtcdError.NotLeader or EtcdError.LeaderChanged or EtcdError.Stopped or EtcdError.Unhealthy
-            or EtcdError.TooManyRequests or (>= EtcdError.Timeout and <= EtcdError.TimeoutWaitAppliedIndex),
-    };
+    private bool IsOutage(Exception failure)
+        => !system.WhenTerminated.IsCompleted && BackendStore.IsTransient(failure);
 }

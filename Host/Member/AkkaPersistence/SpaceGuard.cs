@@ -93,7 +93,7 @@ internal sealed class SpaceGuard(IStoreSpace store, PluginSettings settings, Tim
         {
             return await store.SizeAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (EtcdException refusal) when (!PluginStore.IsTransient(refusal))
+        catch (EtcdException refusal) when (!BackendStore.IsTransient(refusal))
         {
             // A proxy or etcd may refuse the status to a user who can write.
             return default;

@@ -21,13 +21,10 @@ internal sealed class BackendStore(
     /// <summary>Null before the first expiring put.</summary>
     public LeaseSweeper? Sweeper { get; set; }
 
-    /// <summary>Whether the error comes from an election, an overload or a lost connection.</summary>
-    public static bool IsOutage(EtcdError error) => error is EtcdError.NoLeader or EtcdError.LeaderChanged or EtcdError.TooManyRequests
-        or EtcdError.Timeout or EtcdError.TimeoutDueToLeaderFail or EtcdError.TimeoutDueToConnectionLost or EtcdError.TimeoutWaitAppliedIndex;
-
     /// <summary>Whether an idempotent request may succeed later: after an outage, or after a restart of the node.</summary>
     public static bool IsTransient(Exception failure)
-        => failure is NodeFailedException || (failure is EtcdException { Error: var error } && (error == EtcdError.Stopped || IsOutage(error)));
+        => failure is NodeFailedException or EtcdException { IsTransient: true }
+            or EtcdException { Error: EtcdError.Stopped or EtcdError.NotLeader };
 
     /// <summary>Ends a watch as a restore with <c>--mark-compacted</c> does, so that its reader lists again.</summary>
     public static EtcdException RevisionWentBack() => new(EtcdError.Compacted, "the store's revision went back");
@@ -60,6 +57,11 @@ internal sealed class BackendStore(
         await backend.RevokeAsync(lease, cancellationToken).ConfigureAwait(false);
         return true;
     }).AsTask();
+
+    /// <summary>Measures a call of maintenance, and exposes it to the test kit's faults.</summary>
+    public Task<T> MaintainAsync<T>(string operation, bool isRead, Func<Task<T>> call, CancellationToken stop)
+        => telemetry.RunAsync<T>(
+            operation, () => faults is null ? new(call()) : WithFaultsAsync<T>(new(call()), isRead, stop)).AsTask();
 
     /// <inheritdoc cref="IEtcdBackend.WatchAsync"/>
     public async IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
@@ -115,20 +117,22 @@ internal sealed class BackendStore(
         => StoreTelemetry.IsObserved ? ObservedAsync(request, stop) : CallAsync(request, stop);
 
     private ValueTask<OpResult> CallAsync(RequestOp request, CancellationToken stop)
-        => faults is null ? backend.ExecuteAsync(request, stop) : CallWithFaultsAsync(request, stop);
+        => faults is null ? backend.ExecuteAsync(request, stop) : WithFaultsAsync(
+            backend.ExecuteAsync(request, stop),
+            isRead: request is RangeRequest || (request is TxnRequest txn && TxnReads.IsReadOnly(txn)),
+            stop);
 
-    private async ValueTask<OpResult> CallWithFaultsAsync(RequestOp request, CancellationToken stop)
+    private async ValueTask<T> WithFaultsAsync<T>(ValueTask<T> call, bool isRead, CancellationToken stop)
     {
         try
         {
-            var result = await backend.ExecuteAsync(request, stop).ConfigureAwait(false);
-            var isRead = request is RangeRequest || (request is TxnRequest txn && TxnReads.IsReadOnly(txn));
+            var result = await call.ConfigureAwait(false);
             await faults!.HoldReplyAsync(isRead, stop).ConfigureAwait(false);
             return !isRead && faults.DropsReply()
                 ? throw new EtcdException(EtcdError.TimeoutDueToConnectionLost, "the test has dropped the reply")
                 : result;
         }
-        catch (EtcdException failure) when (backOff is null && IsOutage(failure.Error))
+        catch (EtcdException failure) when (backOff is null && failure.IsTransient)
         {
             faults!.Count(StoreSetback.FailedRequest);
             throw;

@@ -18,7 +18,7 @@ namespace ActorEtcd.Host.Member.Api;
 /// <summary>
 /// Sends requests to the node of this actor system, which is replaced at each restart. They are not subject to role permissions.
 /// </summary>
-internal sealed class EmbeddedBackend : IEtcdBackend
+internal sealed partial class EmbeddedBackend : IEtcdBackend
 {
     /// <summary>How often a watch resumes at one revision after its actor has failed.</summary>
     private const int ResumptionsMax = 3;
@@ -66,6 +66,7 @@ internal sealed class EmbeddedBackend : IEtcdBackend
     public void Start(EmbeddedNode node)
     {
         _embedded = node;
+        MemberGauges.Add(_system.Name, Measure, _terminated);
         node.Start(Fail);
     }
 
@@ -144,19 +145,28 @@ internal sealed class EmbeddedBackend : IEtcdBackend
 
         // Lease calls wait instead. A release is not repeated, so refusing it would keep the lock from the others until it expires.
         node.RefuseInOutage(TxnReads.NeedsQuorum(request) ? RequestClass.Read : RequestClass.Local);
-        if (request is RangeRequest range)
+        try
         {
-            return await node.RangeAsync(range, Credentials.Internal).WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
+            if (request is RangeRequest range)
+            {
+                return await node.RangeAsync(range, Credentials.Internal).WaitAsync(cancellationToken)
+                    .ConfigureAwait(false);
+            }
 
-        var credentials = Credentials.Internal.Until(cancellationToken);
-        var result = request switch
+            var credentials = Credentials.Internal.Until(cancellationToken);
+            var result = request switch
+            {
+                PutRequest put => node.PutAsync(put, credentials),
+                DeleteRangeRequest delete => node.DeleteRangeAsync(delete, credentials),
+                _ => node.TxnAsync((TxnRequest)request, credentials),
+            };
+            return await result.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (EtcdException refusal) when (RefusedRequests.Explain(
+            refusal, request, (node.Settings.TxnOpsMax, node.Settings.RequestBytesMax)) is { } explained)
         {
-            PutRequest put => node.PutAsync(put, credentials),
-            DeleteRangeRequest delete => node.DeleteRangeAsync(delete, credentials),
-            _ => node.TxnAsync((TxnRequest)request, credentials),
-        };
-        return await result.WaitAsync(cancellationToken).ConfigureAwait(false);
+            throw explained;
+        }
     }
 
     public async IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(

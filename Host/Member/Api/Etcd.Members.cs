@@ -136,7 +136,8 @@ public sealed partial class Etcd
                 {
                     return await change(await Backend.MembersAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
                 }
-                catch (EtcdException failure) when (MayPass(failure.Error) && SessionTime.GetElapsedTime(started) < ReconfigurationTimeout)
+                catch (EtcdException failure)
+                    when (MayPass(failure) && SessionTime.GetElapsedTime(started) < ReconfigurationTimeout)
                 {
                     mayHaveBeenApplied |= failure.MayHaveBeenApplied;
                     await SessionTime.DelayAsync(ReconfigurationPause, cancellationToken).ConfigureAwait(false);
@@ -147,8 +148,7 @@ public sealed partial class Etcd
                 }
             }
 
-            bool MayPass(EtcdError error) => error is EtcdError.Unhealthy or EtcdError.MemberNotFound
-                || BackendStore.IsOutage(error)
-                || (error == EtcdError.Stopped && !_terminated.IsCancellationRequested);
+            bool MayPass(EtcdException failure) => failure.IsTransient || failure.Error == EtcdError.MemberNotFound
+                || (failure.Error == EtcdError.Stopped && !_terminated.IsCancellationRequested);
         });
 }

@@ -42,7 +42,7 @@ public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
     }
 
     /// <summary>The fencing token, or null while the lease is not held. Every later holder has a higher one.</summary>
-    /// <remarks>It is the mod revision of the lease's key, so <see cref="EtcdTransaction.IfUnchanged"/> can guard a write with it.</remarks>
+    /// <remarks>It is the mod revision of the lease's key, so <see cref="EtcdTransaction.IfUnchanged(Bytes, long)"/> can guard a write with it.</remarks>
     public long? FencingRevision => _holding is { Session.IsActive: true } held ? held.FencingRevision : null;
 
     /// <summary>Tries to acquire the lease, without waiting for another owner to release it. The decision is linearizable.</summary>

@@ -4,8 +4,10 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Contracts;
 using System.Runtime.Serialization;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Hosting.Json;
 using ActorEtcd.Messages;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
@@ -48,6 +50,14 @@ public sealed class EtcdTransaction : ILiveHandle
     [Pure]
     public EtcdTransaction IfUnchanged(Bytes key, long modRevision) => If(new Compare(CompareResult.Equal, CompareTarget.Mod, key, modRevision));
 
+    /// <summary>Requires that the key has been neither written nor deleted since the entry was read.</summary>
+    [Pure]
+    public EtcdTransaction IfUnchanged(EtcdEntry entry) => IfUnchanged(entry.Key, entry.ModRevision);
+
+    /// <inheritdoc cref="IfUnchanged(EtcdEntry)"/>
+    [Pure]
+    public EtcdTransaction IfUnchanged<T>(EtcdEntry<T> entry) => IfUnchanged(entry.Key, entry.ModRevision);
+
     /// <summary>Adds any of etcd's comparisons as a condition.</summary>
     [Pure]
     public EtcdTransaction If(Compare condition) => new(_etcd, _conditions.Add(condition), _then, _else);
@@ -55,6 +65,12 @@ public sealed class EtcdTransaction : ILiveHandle
     /// <summary>Writes a key if all conditions hold.</summary>
     [Pure]
     public EtcdTransaction ThenPut(Bytes key, Bytes value, LeaseId lease = default) => Then(new PutRequest(key, value, lease));
+
+    /// <summary>Replaces a key's whole value with JSON if all conditions hold.</summary>
+    [Pure]
+    public EtcdTransaction ThenPutJson<T>(
+        Bytes key, T value, LeaseId lease = default, JsonSerializerOptions? options = null)
+        => ThenPut(key, JsonDefaults.Write(value, options), lease);
 
     /// <summary>Deletes keys if all conditions hold.</summary>
     [Pure]
@@ -71,6 +87,12 @@ public sealed class EtcdTransaction : ILiveHandle
     /// <summary>Writes a key if a condition fails.</summary>
     [Pure]
     public EtcdTransaction ElsePut(Bytes key, Bytes value, LeaseId lease = default) => Else(new PutRequest(key, value, lease));
+
+    /// <summary>Replaces a key's whole value with JSON if a condition fails.</summary>
+    [Pure]
+    public EtcdTransaction ElsePutJson<T>(
+        Bytes key, T value, LeaseId lease = default, JsonSerializerOptions? options = null)
+        => ElsePut(key, JsonDefaults.Write(value, options), lease);
 
     /// <summary>Deletes keys if a condition fails.</summary>
     [Pure]

@@ -48,4 +48,12 @@ internal interface IEtcdBackend : ILeaseStore, IStoreSpace
     Task<ImmutableArray<ActorEtcd.Members.Member>> AddMemberAsync(string peerUrl, bool isLearner, CancellationToken cancellationToken);
 
     Task RemoveMemberAsync(MemberId id, CancellationToken cancellationToken);
+
+    Task CompactAsync(long revision, CancellationToken cancellationToken);
+
+    Task<EtcdStatus> StatusAsync(CancellationToken cancellationToken);
+
+    /// <summary>Passes on an etcd database with every acknowledged write, and then its SHA-256.</summary>
+    /// <param name="write">Must be done with a block when it completes.</param>
+    Task SnapshotAsync(Func<ReadOnlyMemory<byte>, Task> write, CancellationToken cancellationToken);
 }

@@ -40,8 +40,8 @@ internal sealed partial class RemoteBackend
 
     public async Task<(long Used, long Quota)> SizeAsync(CancellationToken cancellationToken)
     {
-        var status = await CallAsync(EtcdMethods.Status, new Rpc.StatusRequest(), isIdempotent: true, cancellationToken).ConfigureAwait(false);
-        return (status.DbSizeInUse, status.DbSizeQuota);
+        var status = await StatusAsync(cancellationToken).ConfigureAwait(false);
+        return (status.UsedBytes, status.QuotaBytes);
     }
 
     // The history of a remote cluster is its operator's to compact.

@@ -183,35 +183,19 @@ internal sealed partial class RemoteBackend : IEtcdBackend
         return error == EtcdError.RequestTooLarge && !isIdempotent ? translated.WithUnknownOutcome() : translated;
     }
 
-    private static IEnumerable<string> KeysOf(RequestOp request)
-    {
-        return request switch
-        {
-            RangeRequest range => [Text(range.Key, range.RangeEnd)],
-            PutRequest put => [Text(put.Key, default)],
-            DeleteRangeRequest delete => [Text(delete.Key, delete.RangeEnd)],
-            TxnRequest txn => txn.Compares.Select(static compare => Text(compare.Key, compare.RangeEnd))
-                .Concat(txn.Success.Concat(txn.Failure).SelectMany(KeysOf)),
-            _ => [],
-        };
-
-        static string Text(Bytes key, Bytes end) => end.IsEmpty ? $"\"{key}\"" : $"\"{key}\" to \"{end}\"";
-    }
-
     // The server names neither the user nor the key.
     private Exception Explained(Exception failure, RequestOp request)
     {
-        const int KeysMax = 5;
-        if (failure is not EtcdException { Error: EtcdError.PermissionDenied })
-        {
-            return failure;
-        }
-
         var user = _settings.Client.User is { } name ? $"the user \"{name}\"" : "this client";
-        var keys = KeysOf(request).Distinct().Take(KeysMax + 1).Select(static (key, at) => at < KeysMax ? key : "...");
-        return new EtcdException(
-            EtcdError.PermissionDenied,
-            $"{user} may not make this request for {string.Join(", ", keys)}; check the permissions of its roles");
+        return failure switch
+        {
+            EtcdException { Error: EtcdError.PermissionDenied } => new EtcdException(
+                EtcdError.PermissionDenied,
+                $"{user} may not make this request for {RefusedRequests.KeysOf(request)}; "
+                + "check the permissions of its roles"),
+            EtcdException refusal => RefusedRequests.Explain(refusal, request, limits: null) ?? refusal,
+            _ => failure,
+        };
     }
 
     /// <returns>Null for a failure that the caller should see unchanged.</returns>

@@ -11,7 +11,7 @@ namespace ActorEtcd.Host.Member.Api;
 internal sealed class StoreTelemetry(string system, IEtcdBackend backend)
 {
     private static readonly ActivitySource Source = new(EtcdTelemetry.ActivitySourceName);
-    private static readonly Meter Meter = new(EtcdTelemetry.MeterName);
+    public static readonly Meter Meter = new(EtcdTelemetry.MeterName);
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
         "db.client.operation.duration",
@@ -23,9 +23,12 @@ internal sealed class StoreTelemetry(string system, IEtcdBackend backend)
     private static readonly UpDownCounter<long> Watches = Meter.CreateUpDownCounter<long>("actoretcd.client.watches", "{watch}", "Open watches.");
     private static readonly Counter<long> Events = Meter.CreateCounter<long>("actoretcd.client.watch.events", "{event}", "Events that watches received.");
 
-    private readonly KeyValuePair<string, object?>[] _tags = [new("db.system.name", "etcd"), new("actoretcd.backend", backend.Kind), new("actoretcd.actor_system", system)];
+    private readonly KeyValuePair<string, object?>[] _tags = TagsOf(system, backend.Kind);
 
     public static bool IsObserved => Duration.Enabled || Source.HasListeners();
+
+    public static KeyValuePair<string, object?>[] TagsOf(string system, string backend)
+        => [new("db.system.name", "etcd"), new("actoretcd.backend", backend), new("actoretcd.actor_system", system)];
 
     public void AddWatches(int count) => Watches.Add(count, _tags);
 
@@ -48,7 +51,9 @@ internal sealed class StoreTelemetry(string system, IEtcdBackend backend)
             // The caller chose to stop waiting, as for a lock that another instance holds.
             if (failure is not OperationCanceledException)
             {
-                span?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, failure.Message);
+                // The message of a refusal may name keys.
+                var description = failure is EtcdException { IsTransient: false } ? type : failure.Message;
+                span?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, description);
             }
 
             throw;

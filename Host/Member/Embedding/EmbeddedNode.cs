@@ -25,6 +25,9 @@ internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, 
     /// <inheritdoc cref="EtcdNode.PairWait"/>
     public string? PairWait => _member?.Runtime.Node?.PairWait;
 
+    /// <summary>That of the latest launch; null before the first.</summary>
+    public MemberBackup? Backup { get; private set; }
+
     /// <summary>Starts the node in the background.</summary>
     /// <param name="failed">Called on any thread if the node fails to start or stops.</param>
     public void Start(Action<NodeFailedException> failed)
@@ -54,7 +57,10 @@ internal sealed class EmbeddedNode(ExtendedActorSystem system, Action starting, 
     }
 
     public IClientSurface? CreateClientSurface(MemberBackup backup, MemberStandby standby)
-        => _member?.Plugin?.CreateClientSurface(_member.System, backup, standby);
+    {
+        Backup = backup;
+        return _member?.Plugin?.CreateClientSurface(_member.System, backup, standby);
+    }
 
     public void OnStarting() => starting();
 

@@ -17,6 +17,7 @@ public sealed partial class EmbeddingPageSpec
     [InlineData("README.md", "Specs/Processes/Repo/ReadmeSpec.cs")]
     [InlineData(
         "docs/embedding/api.md",
+        "Specs/Host/Member/Api/EtcdContract.Everyday.cs",
         "Specs/Processes/Repo/EmbeddingPageSpec.cs",
         "Specs/Processes/Repo/HostingPageSpec.cs")]
     [InlineData(

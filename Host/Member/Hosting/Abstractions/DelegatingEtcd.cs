@@ -129,4 +129,16 @@ public abstract class DelegatingEtcd(IEtcd inner) : IEtcd, ILiveHandle
     /// <inheritdoc/>
     public virtual Task<string> WaitForNodeFailureAsync(CancellationToken cancellationToken = default)
         => inner.WaitForNodeFailureAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task CompactAsync(long revision, CancellationToken cancellationToken = default)
+        => inner.CompactAsync(revision, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<EtcdStatus> StatusAsync(CancellationToken cancellationToken = default)
+        => inner.StatusAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual Task<long> SaveSnapshotAsync(string path, CancellationToken cancellationToken = default)
+        => inner.SaveSnapshotAsync(path, cancellationToken);
 }

@@ -9,10 +9,15 @@ using Akka.Streams.Dsl;
 namespace ActorEtcd.Client;
 
 /// <summary>Operations that are built on <see cref="IEtcd"/>, and so pass through a decorator or a fake.</summary>
-public static class EtcdExtensions
+public static partial class EtcdExtensions
 {
     /// <summary>Starts building a transaction, which is sent through <see cref="IEtcd.CommitAsync"/>.</summary>
     public static EtcdTransaction Transaction(this IEtcd etcd) => new(etcd, [], [], []);
+
+    /// <summary>Writes a key without a lease, like <see cref="Etcd.PutAsync"/>.</summary>
+    /// <returns>The revision of the write.</returns>
+    public static Task<long> PutAsync(this IEtcd etcd, Bytes key, Bytes value, CancellationToken cancellationToken)
+        => etcd.PutAsync(key, value, LeaseId.None, cancellationToken);
 
     /// <inheritdoc cref="Etcd.Watch(Bytes, IActorRef, bool, EtcdWatchOptions?)"/>
     public static IDisposable Watch(this IEtcd etcd, Bytes key, IActorRef subscriber, bool prefix, EtcdWatchOptions? options = null)
@@ -34,7 +39,25 @@ public static class EtcdExtensions
     {
         var type = JsonDefaults.TypeOf<T>(options ?? JsonDefaults.Lenient);
         var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
-        return entry is null ? default : JsonSerializer.Deserialize(JsonDefaults.JsonOf(entry), type);
+        return entry is null ? default : JsonDefaults.Read(entry, type);
+    }
+
+    /// <summary>Reads a key like <see cref="GetJsonAsync"/>, with the revision for a conditional write.</summary>
+    /// <returns>The entry, or null if the key does not exist.</returns>
+    /// <inheritdoc cref="GetJsonAsync" path="/exception"/>
+    public static async Task<EtcdEntry<T>?> GetJsonEntryAsync<T>(
+        this IEtcd etcd,
+        Bytes key,
+        JsonSerializerOptions? options = null,
+        CancellationToken cancellationToken = default)
+        => (await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false))?.AsJson<T>(options);
+
+    /// <summary>Reads the JSON value of an entry from a scan, a transaction or a watch.</summary>
+    /// <inheritdoc cref="GetJsonAsync" path="/exception"/>
+    public static EtcdEntry<T> AsJson<T>(this EtcdEntry entry, JsonSerializerOptions? options = null)
+    {
+        var value = JsonDefaults.Read(entry, JsonDefaults.TypeOf<T>(options ?? JsonDefaults.Lenient));
+        return new(entry.Key, value!, entry.ModRevision, entry.Lease);
     }
 
     /// <summary>Writes a value as JSON, like <see cref="Etcd.PutAsync"/>.</summary>
@@ -46,10 +69,7 @@ public static class EtcdExtensions
         LeaseId lease = default,
         JsonSerializerOptions? options = null,
         CancellationToken cancellationToken = default)
-    {
-        var json = JsonSerializer.SerializeToUtf8Bytes(value, JsonDefaults.TypeOf<T>(options ?? JsonDefaults.Exact));
-        return etcd.PutAsync(key, json, lease, cancellationToken);
-    }
+        => etcd.PutAsync(key, JsonDefaults.Write(value, options), lease, cancellationToken);
 
     /// <summary>Changes a JSON value atomically. It keeps its lease, and the properties that the type lacks.</summary>
     /// <remarks>
@@ -126,9 +146,7 @@ public static class EtcdExtensions
             var entry = await etcd.GetAsync(key, cancellationToken).ConfigureAwait(false);
             while (true)
             {
-                var (value, json) = entry is null
-                    ? Written(update(default))
-                    : JsonRoundTrip.Update(JsonDefaults.JsonOf(entry), update, type, skipsNull);
+                var (value, json) = entry is null ? Written(update(default)) : Edited(entry);
                 if (skipsNull && value is null)
                 {
                     return value;
@@ -151,6 +169,18 @@ public static class EtcdExtensions
             }
         }
 
-        (T, Bytes) Written(T value) => (value, JsonSerializer.SerializeToUtf8Bytes(value, type));
+        (T, Bytes) Written(T value) => (value, JsonDefaults.Write(value, type));
+
+        (T, Bytes) Edited(EtcdEntry entry)
+        {
+            try
+            {
+                return JsonRoundTrip.Update(JsonDefaults.JsonOf(entry), update, type, skipsNull);
+            }
+            catch (JsonException refusal)
+            {
+                throw JsonDefaults.Naming(key, refusal);
+            }
+        }
     }
 }

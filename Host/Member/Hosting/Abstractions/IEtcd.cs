@@ -108,6 +108,17 @@ public interface IEtcd
     Task<string> WaitForNodeFailureAsync(CancellationToken cancellationToken = default)
         => throw Missing(nameof(WaitForNodeFailureAsync));
 
+    /// <inheritdoc cref="Etcd.CompactAsync"/>
+    Task CompactAsync(long revision, CancellationToken cancellationToken = default)
+        => throw Missing(nameof(CompactAsync));
+
+    /// <inheritdoc cref="Etcd.StatusAsync"/>
+    Task<EtcdStatus> StatusAsync(CancellationToken cancellationToken = default) => throw Missing(nameof(StatusAsync));
+
+    /// <inheritdoc cref="Etcd.SaveSnapshotAsync"/>
+    Task<long> SaveSnapshotAsync(string path, CancellationToken cancellationToken = default)
+        => throw Missing(nameof(SaveSnapshotAsync));
+
     private NotSupportedException Missing(string member)
         => new($"{GetType().Name} lacks {member}; implement it, or derive from {nameof(DelegatingEtcd)}");
 }

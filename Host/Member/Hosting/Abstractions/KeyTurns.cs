@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Api;
 
 namespace ActorEtcd.Host.Member.Hosting.Abstractions;
 
@@ -66,7 +65,7 @@ internal sealed class KeyTurns
                 sharedOutage?.Throw();
                 return await update().ConfigureAwait(false);
             }
-            catch (EtcdException failure) when (sharedOutage is null && BackendStore.IsOutage(failure.Error))
+            catch (EtcdException failure) when (sharedOutage is null && failure.IsTransient)
             {
                 _outage = ExceptionDispatchInfo.Capture(failure);
                 throw;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
-using ActorEtcd.Messages;
 
 namespace ActorEtcd.Host.Member.Hosting.Abstractions;
 
@@ -11,7 +10,7 @@ namespace ActorEtcd.Host.Member.Hosting.Abstractions;
 internal sealed class PagedListing(IEtcd etcd, EtcdRange range, CancellationToken terminated)
 {
     /// <summary>The number of keys in one response.</summary>
-    public int PageSize { get; init; } = 500;
+    public int PageSize { get; init; } = EtcdExtensions.DefaultPageSize;
 
     public async Task<EtcdUpdate> ReadAsync(CancellationToken cancellationToken)
     {
@@ -34,22 +33,14 @@ internal sealed class PagedListing(IEtcd etcd, EtcdRange range, CancellationToke
 
     private async Task<EtcdUpdate> ReadPagesAsync(CancellationToken cancellationToken)
     {
-        // A transaction reports the revision that it read at, which the other pages then ask for.
-        var first = await etcd.Transaction()
-            .Then(new RangeRequest { Key = range.Start, RangeEnd = range.End, Limit = PageSize })
-            .CommitAsync(cancellationToken).ConfigureAwait(false);
         var events = ImmutableArray.CreateBuilder<EtcdEvent>();
-        var page = first.Entries.ToImmutableArray();
-        while (true)
+        var revision = 0L;
+        await foreach (var page in etcd.ScanPagesAsync(range, PageSize, 0, cancellationToken).ConfigureAwait(false))
         {
-            events.AddRange(page.Select(static entry => new EtcdEvent(IsDelete: false, entry)));
-            if (page.Length < PageSize || range.End.IsEmpty)
-            {
-                return new EtcdUpdate(first.Revision, IsListing: true, events.DrainToImmutable());
-            }
-
-            var rest = EtcdRange.Between((byte[])[.. page[^1].Key.Span, 0], range.End);
-            page = await etcd.RangeAsync(rest, PageSize, first.Revision, cancellationToken).ConfigureAwait(false);
+            revision = page.Revision;
+            events.AddRange(page.Entries.Select(static entry => new EtcdEvent(IsDelete: false, entry)));
         }
+
+        return new EtcdUpdate(revision, IsListing: true, events.DrainToImmutable());
     }
 }

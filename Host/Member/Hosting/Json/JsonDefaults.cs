@@ -25,6 +25,34 @@ internal static class JsonDefaults
     public static ReadOnlySpan<byte> JsonOf(EtcdEntry entry)
         => entry.Value.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : entry.Value.Span;
 
+    /// <exception cref="JsonException">The value is not JSON of this type. The message names the key.</exception>
+    public static T? Read<T>(EtcdEntry entry, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(JsonOf(entry), type);
+        }
+        catch (JsonException invalid)
+        {
+            throw Naming(entry.Key, invalid);
+        }
+    }
+
+    public static JsonException Naming(Bytes key, Exception failure)
+    {
+        var json = failure as JsonException;
+        var message = $"The key {key.Quoted()}: {failure.Message}";
+        return new(message, json?.Path, json?.LineNumber, json?.BytePositionInLine, failure);
+    }
+
+    // The serializer would store the task's status and id.
+    public static byte[] Write<T>(T value, JsonTypeInfo<T> type) => value is Task
+        ? throw new InvalidOperationException(
+            "the value is a Task; await it first, and give an update a function that is not async")
+        : JsonSerializer.SerializeToUtf8Bytes(value, type);
+
+    public static byte[] Write<T>(T value, JsonSerializerOptions? options) => Write(value, TypeOf<T>(options ?? Exact));
+
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Guarded by the feature switch.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Guarded by the feature switch.")]
     public static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions options)

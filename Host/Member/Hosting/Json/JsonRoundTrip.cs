@@ -8,6 +8,9 @@ namespace ActorEtcd.Host.Member.Hosting.Json;
 /// <summary>Updates JSON through a type, without losing what the type does not read and write back.</summary>
 internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
 {
+    private static readonly JsonDocumentOptions Unambiguous
+        = JsonDefaults.AnySyntax with { AllowDuplicateProperties = false };
+
     private readonly Dictionary<JsonObject, BoundObject> _objects = objects.ToDictionary(static one => one.Json);
     private readonly Dictionary<JsonNode, string> _storedTimes = [];
 
@@ -16,8 +19,30 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
     public static (T Value, Bytes Json) Update<T>(
         ReadOnlySpan<byte> json, Func<T?, T> update, JsonTypeInfo<T> type, bool skipsNull = false)
     {
-        var (stored, old) = (Parse(json), JsonSerializer.Deserialize(json, type));
-        MisspelledProperties.Refuse(json, type);
+        // Writing an instance may fill its caches, so the function gets another one.
+        var trial = MisspelledProperties.Refuse(json, type);
+        var old = JsonSerializer.Deserialize(json, type);
+        if (!json.SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(trial!, type)))
+        {
+            return Merge(json, old, update, type, skipsNull);
+        }
+
+        // The type writes back every byte, so it has nothing to lose or to carry over.
+        var value = update(old);
+        if (skipsNull && value is null)
+        {
+            return (value, Bytes.Empty);
+        }
+
+        var written = JsonDefaults.Write(value, type);
+        JsonDocument.Parse(written, Unambiguous).Dispose();
+        return (value, written);
+    }
+
+    private static (T Value, Bytes Json) Merge<T>(
+        ReadOnlySpan<byte> json, T? old, Func<T?, T> update, JsonTypeInfo<T> type, bool skipsNull)
+    {
+        var stored = Parse(json);
         var before = BoundObject.AllIn(stored, old, type);
         var trip = new JsonRoundTrip(before);
 
@@ -38,7 +63,7 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
             return (value, Bytes.Empty);
         }
 
-        var written = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        var written = JsonDefaults.Write(value, type);
         var merged = Parse(written);
         var after = BoundObject.AllIn(merged, value, type);
         var hasNewId = before is [{ IsRoot: true }, ..] && DiffersFromIdRead(BoundObject.IdOf(merged));
@@ -59,8 +84,7 @@ internal sealed partial class JsonRoundTrip(List<BoundObject> objects)
     [GeneratedRegex(@"(?<=\d)\\u002B(?=\d\d:\d\d"")")]
     private static partial Regex EscapedPlus();
 
-    private static JsonNode? Parse(ReadOnlySpan<byte> json)
-        => JsonNode.Parse(json, documentOptions: JsonDefaults.AnySyntax with { AllowDuplicateProperties = false });
+    private static JsonNode? Parse(ReadOnlySpan<byte> json) => JsonNode.Parse(json, documentOptions: Unambiguous);
 
     // The type may have gained or lack properties, leave out nulls, reorder a set, and spell times in its own way.
     private JsonNode? FirstLoss(JsonNode? stored, JsonNode? written)

@@ -14,14 +14,15 @@ internal static class MisspelledProperties
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Checking = [];
 
+    /// <returns>An instance that was read from the JSON.</returns>
     /// <exception cref="JsonException">A property has another spelling.</exception>
-    public static void Refuse<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type)
+    public static T? Refuse<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type)
     {
         var checking = Checking.GetOrAdd(type.Options, static options => new(options)
         {
             TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(AddCheck),
         });
-        _ = JsonSerializer.Deserialize(json, JsonDefaults.TypeOf<T>(checking));
+        return JsonSerializer.Deserialize(json, JsonDefaults.TypeOf<T>(checking));
     }
 
     private static void AddCheck(JsonTypeInfo type)

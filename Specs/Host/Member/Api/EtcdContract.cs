@@ -353,6 +353,7 @@ public abstract partial class EtcdContract(ContractStore store) : IAsyncLifetime
         Assert.All(own, span => Assert.Equal(store.Backend, span.GetTagItem("actoretcd.backend")));
         var server = store.Backend == "remote" ? "127.0.0.1" : Environment.MachineName;
         Assert.All(own, span => Assert.Equal(server, span.GetTagItem("server.address")));
+        Assert.Equal("EmptyKey", own[1].StatusDescription);
         Assert.DoesNotContain(own[0].Tags, static tag => tag.Value == "secret");
     }
 

@@ -85,6 +85,7 @@ public sealed class SerializationSpec(ContractStore.Embedded store) : IClassFixt
         AssertSurvives(serializer, result);
         AssertSurvives(serializer, (await Etcd.GetAsync("c"))!);
         AssertSurvives(serializer, await Etcd.RangeAsync(EtcdRange.All));
+        AssertSurvives(serializer, (await Etcd.GetJsonEntryAsync<long>("a"))!);
         AssertSurvives(serializer, await Etcd.MembersAsync());
         Assert.InRange(Write(serializer, result).Length, 1, 10_000);
     }

@@ -205,6 +205,30 @@ public sealed class JsonUpdateSpec
         "{'N':2,'All':[2],'X':1}", Update<Caching>("{'N':1,'All':[1],'X':1}", static old => old with { N = 2 }));
 
     [Fact]
+    public void Value_without_unknown_properties_allocates_under_three_times_a_read_and_a_write()
+    {
+        var type = JsonDefaults.TypeOf<Item[]>(Sparse);
+        Item[] items = [.. Enumerable.Range(1, 2000).Select(static n => new Item(n, n, null, null))];
+        var json = JsonDefaults.Write(items, type);
+
+        var byHand = BytesOf(() => JsonDefaults.Write(JsonSerializer.Deserialize(json, type)!, type));
+
+        Assert.InRange(BytesOf(() => JsonRoundTrip.Update(json, static old => old!, type)), 1, 3 * byHand);
+
+        static long BytesOf(Action change)
+        {
+            change();
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            change();
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
+    public void Cached_getter_of_a_value_without_unknown_properties_is_first_called_after_the_update()
+        => Assert.Equal("{'N':2,'All':[2]}", Update<Caching>("{'N':1,'All':[1]}", static old => old with { N = 2 }));
+
+    [Fact]
     public void Unchanged_time_keeps_its_offset_and_digits() => Assert.Equal(
         "['1970-01-01T00:00:00Z','2024-01-01T10:00:00.123456789+02:00']",
         Update<DateTime[]>("['2024-01-01T10:00:00.123456789+02:00']", static old => [DateTime.UnixEpoch, .. old]));
