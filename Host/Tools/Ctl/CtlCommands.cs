@@ -53,6 +53,18 @@ internal static class CtlCommands
                 + "an empty line ends each of the three parts:\n\n"
                 + "mod(\"key1\") > \"0\"\n\nput key1 \"overwritten\"\n\nput key1 \"created\"\nput key2 \"another\"\n",
         },
+        new("export <prefix>", "Prints a prefix as JSON Lines.", ExportCommand.RunAsync, ExportCommand.Flags)
+        {
+            YieldsPrefixes = true,
+        },
+        new("import <filename>", "Writes the keys of an export.", ImportCommand.RunAsync, ImportCommand.Flags)
+        {
+            Description = ImportCommand.Description,
+        },
+        new("events <persistence-id>", "Prints an actor's journal.", EventsCommand.RunAsync, EventsCommand.Flags)
+        {
+            YieldsPrefixes = true,
+        },
         new("compaction <revision>", "Discards history before a revision.", KvCommands.CompactAsync,
             CtlFlag.Switch("physical", "Wait until the history is removed from disk.")),
         new("watch [key] [range_end] [--] [command arg1 ...]", "Prints the events of a key or a range of keys.", WatchCommand.RunAsync, WatchArguments.Flags),

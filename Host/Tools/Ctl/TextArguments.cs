@@ -16,7 +16,7 @@ internal static class TextArguments
     {
         int count = command switch
         {
-            "user" or "member" or "snapshot" => arguments.Count,
+            "user" or "member" or "snapshot" or "import" => arguments.Count,
             "role" => 1,
             _ => 0,
         };

@@ -2,14 +2,17 @@
 
 import { ask } from './api.js';
 import { toBase64, toHex, toText } from './bytes.js';
+import { describeEvents } from './journal.js';
 import { describe, encryptionOf, isObject } from './kubernetes.js';
 
 export const kinds = [['text', 'Text'], ['json', 'JSON'], ['yaml', 'YAML'], ['hex', 'Hex']];
 
-/** The formats in which a value can be shown. Kubernetes objects are edited as hex. */
-export const viewsOf = bytes => isObject(bytes) ? [['kubernetes', 'Kubernetes'], ...kinds] : kinds;
+/** The formats in which a value can be shown. Kubernetes objects and a journal's events are edited as hex. */
+export const viewsOf = bytes => isObject(bytes) ? [['kubernetes', 'Kubernetes'], ...kinds]
+  : describeEvents(bytes) ? [['events', 'Events'], ...kinds] : kinds;
 
-export const viewOf = bytes => isObject(bytes) ? 'kubernetes' : encryptionOf(bytes) ? 'hex' : kindOf(bytes);
+export const viewOf = bytes => isObject(bytes) ? 'kubernetes'
+  : describeEvents(bytes) ? 'events' : encryptionOf(bytes) ? 'hex' : kindOf(bytes);
 
 export function kindOf(bytes) {
   const text = toText(bytes);
@@ -67,6 +70,9 @@ export async function read(bytes, kind) {
     const object = describe(bytes);
     return object === null ? { text: hexLines(bytes), fault: 'The value begins like a Kubernetes object, but cannot be decoded.' } : { text: object };
   }
+  if (kind === 'events') {
+    return { text: describeEvents(bytes) };
+  }
   if (kind === 'hex') {
     return { text: hexLines(bytes) };
   }
@@ -86,7 +92,8 @@ export async function read(bytes, kind) {
 
 /** What Copy takes of a value that is shown in this format, and what it then tells the user. */
 export function copyOf(bytes, kind) {
-  const [object, text] = [kind === 'kubernetes' ? describe(bytes) : null, kind === 'hex' ? null : toText(bytes)];
+  const object = kind === 'kubernetes' ? describe(bytes) : kind === 'events' ? describeEvents(bytes) : null;
+  const text = kind === 'hex' ? null : toText(bytes);
   return object !== null ? { text: object, what: 'Copied the decoded fields. Only Hex has every byte.' }
     : text !== null ? { text, what: 'Copied' }
       : { text: toHex(bytes), what: `Copied all ${bytes.length} bytes as hex digits` };

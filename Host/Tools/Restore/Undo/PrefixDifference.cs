@@ -31,6 +31,14 @@ internal sealed class PrefixDifference(ByteString prefix, bool keepsNew, Action<
     /// <summary>The cluster's revision when the last keys were read.</summary>
     public long Revision { get; private set; }
 
+    /// <summary>The line for a key whose value would change. Long values are shown from where they differ.</summary>
+    public static string ChangeLine(ReadOnlySpan<byte> key, ReadOnlySpan<byte> old, ReadOnlySpan<byte> value)
+    {
+        var isShort = Math.Max(old.Length, value.Length) <= ExcerptBytes;
+        var from = isShort ? 0 : Math.Max(0, old.CommonPrefixLength(value) - ContextBytes);
+        return $"~ {GoText.Quote(key)} {Excerpt(old, from)} -> {Excerpt(value, from)}";
+    }
+
     // The pages need not share a revision, which compaction could take away: each write is guarded by its own key's.
     public async Task CompareAsync(StoreView restored, RangeReader read, CancellationToken cancellation)
     {
@@ -108,10 +116,7 @@ internal sealed class PrefixDifference(ByteString prefix, bool keepsNew, Action<
             return;
         }
 
-        // Long values are shown from where they differ.
-        var common = was.Value.CommonPrefixLength(live.Value.Span);
-        var from = Math.Max(was.Value.Length, live.Value.Length) <= ExcerptBytes ? 0 : Math.Max(0, common - ContextBytes);
-        show($"~ {GoText.Quote(was.Key)} {Excerpt(live.Value.Span, from)} -> {Excerpt(was.Value, from)}");
+        show(ChangeLine(was.Key, live.Value.Span, was.Value));
         Changes.Add(new KeyChange(live.Key, ValueOf(record), live.ModRevision, live.Value.Length));
     }
 

@@ -25,6 +25,9 @@ internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, Restore
     private int _opsMax = OpsMax;
     private long _bytesMax = 1 << 20;
 
+    /// <summary>The number of changes, if they come in several calls.</summary>
+    public long? Total { get; init; }
+
     public int Written { get; private set; }
 
     /// <summary>The keys that were left as they are; each was reported.</summary>
@@ -45,7 +48,7 @@ internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, Restore
 
             await WriteBatchAsync(changes[next..end], cancellation);
             next = end;
-            progress.Report($"wrote {Written} of {changes.Length} keys");
+            progress.Report($"wrote {Written} of {Total ?? changes.Length} keys");
         }
     }
 
@@ -73,7 +76,7 @@ internal sealed class UndoWriter(ClusterClient client, TimeSpan timeout, Restore
 
         if (batch is [var change])
         {
-            progress.Warn($"{GoText.Quote(change.Key.Span)} was not put back: {reason}");
+            progress.Warn($"{GoText.Quote(change.Key.Span)} was not written: {reason}");
             Refused++;
             return;
         }

@@ -29,6 +29,7 @@ public sealed class FrozenMemberSpec
     public async Task Command_fails_after_its_timeout_or_ends_when_it_is_interrupted(bool freezesAfterHandshake)
     {
         using var folder = new TempDir();
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, "export"), """{"key":"a","value":""} {"end":true}""");
         using var member = new TcpListener(IPAddress.Loopback, 0);
         member.Start();
         var greeted = new ConcurrentBag<Socket>();
@@ -84,6 +85,7 @@ public sealed class FrozenMemberSpec
             "role grant-permission" => ["role", "read", "key"],
             "quota set" => ["a/", "--keys=1"],
             "snapshot save" => [Path.Combine(folder, "snapshot")],
+            "import" => [Path.Combine(folder, "export")],
             "downgrade validate" or "downgrade enable" => ["3.6"],
             "standby detach" or "standby promote" => ["--yes"],
             "make-mirror" => [endpoint],

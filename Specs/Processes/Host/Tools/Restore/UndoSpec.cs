@@ -71,7 +71,7 @@ public sealed class UndoSpec(UndoSpec.Member member) : IClassFixture<UndoSpec.Me
         var result = await BackupTool.RunAsync(confirmation, Arguments($"--to-revision={before}"));
 
         result.Failed("3 keys were left as they are");
-        Assert.Contains($"\"{_prefix}b\" was not put back", result.Errors, StringComparison.Ordinal);
+        Assert.Contains($"\"{_prefix}b\" was not written", result.Errors, StringComparison.Ordinal);
         Assert.Equal(["a=later", "b=later", "c=old", "d=old", "e=later"], await KeysAsync());
     }
 
