@@ -11,7 +11,7 @@ using Xunit;
 namespace ActorEtcd.Specs.Processes.Persistence.Formats;
 
 /// <summary>
-/// What an earlier build left on the disks of three members that were killed (record.sh): the older half of the log in a
+/// What an earlier build left on the disks of three members that were killed: the older half of the log in a
 /// checkpoint, the rest in the log, and an alarm at its end.
 /// </summary>
 public sealed class FormerClusterSpec : IAsyncLifetime, IDisposable
