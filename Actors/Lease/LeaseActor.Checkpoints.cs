@@ -52,11 +52,11 @@ internal sealed partial class LeaseActor
         {
             _clock.Recorded(lease.Id, remainingSeconds);
 
-            // Members of earlier releases have recorded the time of the id's former lease instead.
+            // A checkpoint for the id's former lease is applied as the whole TTL, which is not worth keeping.
             var wasForFormerLease = remainingSeconds == lease.TtlSeconds;
 
-            // A deposed leader of release 0.1.0 can still get a checkpoint committed, which misses later renewals. If
-            // that shorter time stayed in the log, the next leader would end the lease while its holder relies on it.
+            // An old log can hold an unfenced checkpoint of a deposed leader, which misses later renewals. If that
+            // shorter time stayed in the log, the next leader would end the lease while its holder relies on it.
             if (wasForFormerLease || remainingSeconds < _clock.Query(lease.Id, LeaseTime).RemainingSeconds)
             {
                 _clearing.TryAdd(lease.Id, []);

@@ -11,8 +11,8 @@ namespace ActorEtcd.Members;
 /// raises both ends of a new connection to the same level before either reads a message.
 /// </para>
 /// <para>
-/// Levels are deliberately not replicated state. A level in the log would be stale as soon as its member was rolled back, and
-/// release 0.1.0 would drop it from checkpoints. Applying an entry never depends on this class.
+/// Levels are deliberately not replicated state. A level in the log would be stale as soon as its member was rolled back.
+/// Applying an entry never depends on this class.
 /// </para>
 /// </summary>
 /// <param name="table">The levels that this binary implements.</param>
@@ -29,21 +29,18 @@ internal sealed class FeatureLevels(FeatureTable table, int inUse, Action<int> p
     /// <summary>The highest level whose commands, messages and file formats this member may produce. Never decreases.</summary>
     public int InUse => _inUse;
 
-    /// <summary>Whether a member of release 0.1.0 is connected.</summary>
-    public bool HasBaseLevelPeer => _connections.Values.Any(static peer => peer.Supported == FeatureTable.BaseLevel);
-
     public bool IsConnected(MemberId member) => _connections.Values.Any(peer => peer.Id == member);
 
     /// <summary>
     /// The highest level that every member supports, learners included. A member that is not connected may start with any binary
-    /// that is not locked out yet, so it counts as the level in use.
+    /// that is not locked out yet, so it counts as the floor or the level in use.
     /// </summary>
     public int ClusterLevel(MemberTable members, MemberId self)
     {
         var connected = _connections.Values.ToLookup(static peer => peer.Id, static peer => peer.Supported);
         return members.Members.Keys
             .Where(id => id != self)
-            .SelectMany(id => connected[id].DefaultIfEmpty(InUse))
+            .SelectMany(id => connected[id].DefaultIfEmpty(Math.Max(table.Floor, InUse)))
             .Append(table.Supported)
             .Min();
     }

@@ -13,7 +13,7 @@ internal closed record MemberPeerMessage(ulong ClusterId) : INodeMessage;
 /// <param name="Committed">The sender's commit index of about a second ago.</param>
 internal sealed record ProbeMember(ulong ClusterId, MemberId From, MemberId To, long Number, long Committed = 0) : MemberPeerMessage(ClusterId);
 
-/// <summary>The response to a probe. <paramref name="IsUnready"/> is the sender's <see cref="IQuorumStanding"/>; earlier releases never set it.</summary>
+/// <summary>The response to a probe. <paramref name="IsUnready"/> is the sender's <see cref="IQuorumStanding"/>.</summary>
 internal sealed record MemberAlive(ulong ClusterId, MemberId From, long Number, bool IsUnready = false) : MemberPeerMessage(ClusterId);
 
 /// <summary>The probing member was removed from this cluster for good.</summary>

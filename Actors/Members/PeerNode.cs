@@ -6,8 +6,4 @@ namespace ActorEtcd.Members;
 /// <param name="IsReachable">Whether it responds to this member's probes.</param>
 /// <param name="ClientUrls">Its client URLs.</param>
 /// <param name="Version">The etcd version that it has published in the Akka cluster; empty if unknown.</param>
-internal sealed record PeerNode(bool IsReachable, ImmutableArray<string> ClientUrls, string Version)
-{
-    /// <summary>Encodes a client URL as a cluster role, which is where release 0.1.0 reads it.</summary>
-    public static string RoleOf(string clientUrl) => "client-url:" + clientUrl;
-}
+internal sealed record PeerNode(bool IsReachable, ImmutableArray<string> ClientUrls, string Version);

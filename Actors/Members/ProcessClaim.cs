@@ -3,7 +3,7 @@ namespace ActorEtcd.Members;
 /// <summary>
 /// Decides which process is a member when several claim its id, as copies of one data directory do. It is the one that answers at the
 /// registered peer URL. If none does, as after a move or behind a one-way firewall, the process that holds the id keeps it while it
-/// responds. A process is known by a random number, which is 0 for releases before 0.3.0.
+/// responds. A process is known by a random number.
 /// </summary>
 internal static class ProcessClaim
 {

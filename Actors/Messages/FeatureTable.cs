@@ -5,11 +5,8 @@ namespace ActorEtcd.Messages;
 /// <param name="LevelOf">The level that introduced a command.</param>
 internal sealed record FeatureTable(int Supported, Func<RaftCommand, int> LevelOf)
 {
-    /// <summary>The level of release 0.1.0, which does not publish one.</summary>
+    /// <summary>The level of a data directory that has used no later command or format.</summary>
     public const int BaseLevel = 1;
-
-    /// <summary>The level from which a repeated Lock or Campaign call writes its key. It has no commands, so it is never put in use.</summary>
-    public const int RepeatedLockLevel = 3;
 
     /// <summary>The level from which the log and checkpoints may name the record of an arbiter.</summary>
     public const int ArbiterLevel = 5;
@@ -24,5 +21,11 @@ internal sealed record FeatureTable(int Supported, Func<RaftCommand, int> LevelO
             QuotaRequest or StandbyRequest.Quotas => QuotaRequest.Level,
             StandbyRequest => StandbyRequest.Level,
             _ => BaseLevel,
-        });
+        })
+    {
+        Floor = DeclareUsersRequest.Level,
+    };
+
+    /// <summary>The level that every peer must support. Stored data and the level in use may be lower.</summary>
+    public int Floor { get; init; } = BaseLevel;
 }

@@ -479,10 +479,8 @@ internal sealed class EtcdActor : UntypedActor
             .WithDispatcher(CheckpointActor.Dispatcher),
         "scrub");
 
-    // Renewing a lease with a checkpoint needs space in the log. Release 0.1.0 acknowledges that renewal before it is
-    // logged, and applies the checkpoints of deposed leaders.
-    private bool MayCheckpointLeases()
-        => _settings.Apply.Space is { IsFull: false, IsQuorumFull: false } && !_settings.Peers.Levels.HasBaseLevelPeer;
+    // Renewing a lease with a checkpoint needs space in the log.
+    private bool MayCheckpointLeases() => _settings.Apply.Space is { IsFull: false, IsQuorumFull: false };
 
     private void Follow(MembersChanged changed)
     {

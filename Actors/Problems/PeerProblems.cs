@@ -48,6 +48,11 @@ internal static class PeerProblems
     public static Problem NotPublished() => Problem.Brief(
         "failed to publish local member to cluster through raft, retrying", "Start enough members for a quorum");
 
+    public static Problem OldRelease(object id, string olderRelease, string release) => new(
+        $"member {id} runs release {olderRelease}, which cannot form a cluster with release {release}",
+        $"upgrade the cluster to 0.8.0 first, or stop all members and start them with {release}")
+    { Cause = "See [upgrade](../operating/upgrade.md)" };
+
     public static Problem OldPeer(object level, object id, object olderLevel) => new(
         $"the cluster uses feature level {level}, but member {id} supports only level {olderLevel}",
         "upgrade that member's binary")

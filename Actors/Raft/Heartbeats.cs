@@ -101,12 +101,6 @@ internal static class Heartbeats
                 progress.Received(report.Received);
             }
         }
-        else if (s.Now - progress.ReportedAt >= s.Settings.ElectionTimeout)
-        {
-            // The member may have been rolled back to release 0.2.0, which sends no reports. Its last one would
-            // otherwise steer the leadership for the rest of the term.
-            (progress.Report, progress.Window) = (null, null);
-        }
 
         Resume(s, progress, m.CommitIndex, fx);
     }

@@ -35,7 +35,7 @@ internal closed record PeerMessage(MemberId From, MemberId To, long Term) : INod
     public sealed record VoteReply(MemberId From, MemberId To, long Term, bool Granted)
         : PeerMessage(From, To, Term);
 
-    /// <summary><paramref name="MatchIndex"/> is what the receiver has acknowledged in this term; 0 from release 0.1.</summary>
+    /// <summary><paramref name="MatchIndex"/> is what the receiver has acknowledged in this term.</summary>
     public sealed record AppendEntries(
         MemberId From,
         MemberId To,
@@ -77,7 +77,7 @@ internal closed record PeerMessage(MemberId From, MemberId To, long Term) : INod
         MemberId From, MemberId To, long Term, long CommitIndex, long ReadRound, long SentAtTicks, FollowerReport? Report = null)
         : PeerMessage(From, To, Term)
     {
-        /// <summary>See <see cref="EarlyCommit"/>; 0 in a recovery, and from release 0.3.0.</summary>
+        /// <summary>See <see cref="EarlyCommit"/>; 0 in a recovery.</summary>
         public long Ticket { get; init; }
     }
 
@@ -108,7 +108,7 @@ internal closed record PeerMessage(MemberId From, MemberId To, long Term) : INod
     /// <summary>
     /// Proposals from a follower's clients. <paramref name="Origin"/> identifies the follower's launch and <paramref name="Sequence"/>
     /// increases within it, for deduplication. <paramref name="LeaderTerm"/> is the intended leader's term; only the launch that led in
-    /// that term knows whether they were appended. Release 0.1.0 ignores <paramref name="IsReserved"/>.
+    /// that term knows whether they were appended.
     /// </summary>
     public sealed record ForwardProposals(
         MemberId From,
@@ -137,7 +137,7 @@ internal closed record PeerMessage(MemberId From, MemberId To, long Term) : INod
 
     /// <summary>
     /// <paramref name="Context"/> is never used twice by a member, not even after a restart. The sender was in
-    /// <paramref name="ConfirmedTerm"/> after its reads arrived; 0 in a recovery, and from release 0.3.0.
+    /// <paramref name="ConfirmedTerm"/> after its reads arrived; 0 in a recovery.
     /// </summary>
     public sealed record RequestReadIndex(MemberId From, MemberId To, long Context, long ConfirmedTerm = 0)
         : PeerMessage(From, To, 0);
@@ -163,7 +163,7 @@ internal closed record PeerMessage(MemberId From, MemberId To, long Term) : INod
 
         public long AppliedIndex { get; init; }
 
-        public RecoveryDetails? Details { get; init; }
+        public required RecoveryDetails Details { get; init; }
     }
 
     public sealed record ReadIndexDenied(MemberId From, MemberId To, long Context, ReadRefusal Reason)

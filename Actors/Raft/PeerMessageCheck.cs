@@ -30,7 +30,7 @@ internal static class PeerMessageCheck
             PeerMessage.Probe m => FaultOf(m.LastIndex, "index") ?? FaultOf(m.LastTerm, "term"),
             PeerMessage.RequestReadIndex => null,
             PeerMessage.RequestRecoveryStatus => null,
-            PeerMessage.RecoveryStatusReply m => FaultOf(m.MemberTerm, "term") ?? FaultOf(m.LastIndex, "index") ?? FaultOf(m.Details?.LastTerm ?? 0, "term"),
+            PeerMessage.RecoveryStatusReply m => FaultOf(m.MemberTerm, "term") ?? FaultOf(m.LastIndex, "index") ?? FaultOf(m.Details.LastTerm, "term"),
             PeerMessage.ReadIndexReply m => FaultOf(m.Index, "index"),
             PeerMessage.ReadIndexDenied => null,
             _ when message.Term is <= 0 or > NumberMax => $"term {message.Term}",

@@ -17,10 +17,10 @@ internal sealed record ProposeConfigurationChange(ReadOnlyMemory<byte> Change, l
 
 /// <summary>
 /// Raft to request batcher: the proposals since the previous such message, up to <paramref name="LastProposal"/>, were made in a term
-/// that is now over. If <paramref name="IsFenced"/>, they can be in the log only with that term and no refusal of them will follow.
+/// that is now over. They can be in the log only with that term and no refusal of them will follow.
 /// Terms never decrease along the log, so one that has not been applied before an entry of a later term will never be.
 /// </summary>
-internal sealed record TermEnded(long Term, long LastProposal, bool IsFenced) : INodeMessage;
+internal sealed record TermEnded(long Term, long LastProposal) : INodeMessage;
 
 /// <summary>These proposals were not appended; proposing them again cannot apply them twice.</summary>
 internal sealed record ProposalsRefused(ImmutableArray<ReadOnlyMemory<byte>> Payloads, ProposalRefusal Reason) : INodeMessage

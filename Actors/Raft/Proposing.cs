@@ -37,7 +37,7 @@ internal static class Proposing
 
         if (s.Leading is not null)
         {
-            s.AreProposalsFenced = true;
+            s.HasProposed = true;
             Append(s, s.Leading, EntryKind.Command, admitted, fx);
         }
         else
@@ -68,15 +68,11 @@ internal static class Proposing
     /// <summary>Called before the term advances.</summary>
     public static void EndTerm(RaftState s, List<RaftEffect> fx)
     {
-        if (s.AreProposalsFenced is not { } isFenced)
+        if (s.HasProposed)
         {
-            return;
-        }
+            s.HasProposed = false;
+            fx.Add(new RaftEffect.EndTerm(s.Term));
 
-        s.AreProposalsFenced = null;
-        fx.Add(new RaftEffect.EndTerm(s.Term, isFenced));
-        if (isFenced)
-        {
             // The batcher will retry these proposals, and a late refusal would make it retry them a second time.
             s.RefusedForwards.IgnoreThrough(s.ForwardSequence);
         }
@@ -120,7 +116,7 @@ internal static class Proposing
         var refusal = RefusalOfChange(s, change);
         if (refusal is null)
         {
-            s.AreProposalsFenced = true;
+            s.HasProposed = true;
             AppendConfigurationChange(s, s.Leading!, change, fx);
         }
         else
@@ -171,7 +167,7 @@ internal static class Proposing
 
     private static long NextForward(RaftState s)
     {
-        s.AreProposalsFenced = s.LeaderFencesProposals && s.AreProposalsFenced != false;
+        s.HasProposed = true;
         return ++s.ForwardSequence;
     }
 

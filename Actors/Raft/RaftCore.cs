@@ -333,13 +333,6 @@ internal static class RaftCore
             return;
         }
 
-        if (Terms.IsOfLeader(message))
-        {
-            // A leader without stamps has release 0.1.0, and may append a forwarded proposal in a later term. If this
-            // member took that proposal for lost and sent it again, the write would be applied twice.
-            s.LeaderFencesProposals = message.Stamp is not null;
-        }
-
         switch (message)
         {
             case PeerMessage.Probe m:

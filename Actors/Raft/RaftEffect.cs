@@ -70,7 +70,7 @@ internal closed record RaftEffect
         ImmutableArray<ReadOnlyMemory<byte>> Payloads, ProposalRefusal Reason) : RaftEffect;
 
     /// <summary>This member made proposals in a term that is now over; see <see cref="TermEnded"/>.</summary>
-    public sealed record EndTerm(long Term, bool IsFenced) : RaftEffect;
+    public sealed record EndTerm(long Term) : RaftEffect;
 
     public sealed record CompleteRead(long Context, long Index) : RaftEffect;
 

@@ -194,11 +194,8 @@ internal sealed class RaftState
 
     public RefusedForwards RefusedForwards { get; } = new();
 
-    /// <summary>Whether the leader appends a forwarded proposal only in the term that it was sent for. Release 0.1.0 does not.</summary>
-    public bool LeaderFencesProposals { get; internal set; }
-
-    /// <summary>Whether this member's proposals of this term can be appended in no other term; null if there were none.</summary>
-    public bool? AreProposalsFenced { get; internal set; }
+    /// <summary>Whether this member has appended or forwarded proposals of its own in this term.</summary>
+    public bool HasProposed { get; internal set; }
 
     /// <summary>Batches handed to the apply actor and not applied yet.</summary>
     public Queue<(long LastIndex, long Bytes)> Applying { get; } = new();

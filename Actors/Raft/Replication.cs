@@ -136,7 +136,7 @@ internal static class Replication
 
     /// <summary>
     /// Finds out whether an offer was lost, without repeating its megabytes. An empty append queues behind the offer,
-    /// and a follower refuses it only if it has no transfer in progress. Before release 0.7.0 it always refuses.
+    /// and a follower refuses it only if it has no transfer in progress.
     /// </summary>
     public static void CheckTransfer(RaftState s, Progress progress, List<RaftEffect> fx)
     {

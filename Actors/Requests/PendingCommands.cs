@@ -71,16 +71,14 @@ internal sealed class PendingCommands
         return null;
     }
 
-    /// <summary>Records the term of the commands that were proposed in it. Unfenced ones can only complete or time out.</summary>
+    /// <summary>Records the term of the commands that were proposed in it.</summary>
     public void EndTerm(TermEnded ended)
     {
-        if (ended.IsFenced)
+        var proposed = _entries.Values
+            .Where(entry => entry.Proposal > _lastProposalOfEndedTerms && entry.Proposal <= ended.LastProposal);
+        foreach (var entry in proposed.OrderBy(static entry => entry.Command.RequestId))
         {
-            var proposed = _entries.Values.Where(entry => entry.Proposal > _lastProposalOfEndedTerms && entry.Proposal <= ended.LastProposal);
-            foreach (var entry in proposed.OrderBy(static entry => entry.Command.RequestId))
-            {
-                _undecided.Enqueue((ended.Term, entry.Command.RequestId));
-            }
+            _undecided.Enqueue((ended.Term, entry.Command.RequestId));
         }
 
         _lastProposalOfEndedTerms = ended.LastProposal;

@@ -9,7 +9,7 @@ namespace ActorEtcd.Store;
 internal closed record SegmentMessage(long Transfer) : INodeMessage;
 
 /// <summary>
-/// Replaces the sender's pins, which last until it is idle for the pin timeout. Releases before 0.7.0 add to them.
+/// Replaces the sender's pins, which last until it is idle for the pin timeout.
 /// </summary>
 internal sealed record PinSegments(long Transfer, ImmutableArray<long> Segments) : SegmentMessage(Transfer);
 

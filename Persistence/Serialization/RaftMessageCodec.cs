@@ -41,7 +41,6 @@ internal static class RaftMessageCodec
         PeerMessage.Heartbeat => "HB1",
         PeerMessage.HeartbeatReply => "HR1",
         PeerMessage.CommitNotice => "CN1",
-        // Release 0.1 reads a probe as "entry 0 is committed" and ignores it, so probes need no feature level.
         PeerMessage.EntryCommitted or PeerMessage.Probe => "EC1",
         PeerMessage.ForwardProposals => "FP1",
         PeerMessage.ForwardConfigurationChange => "FC1",
@@ -89,7 +88,7 @@ internal static class RaftMessageCodec
             size += ProtoSize.Int64(FirstNumber + i, numbers[i]);
         }
 
-        if (message is PeerMessage.RecoveryStatusReply { Details: { } details })
+        if (message is PeerMessage.RecoveryStatusReply { Details: var details })
         {
             size += ProtoSize.Message(DetailsField, RecoveryDetailsCodec.Encode(details).Length);
         }
@@ -125,7 +124,7 @@ internal static class RaftMessageCodec
             writer.Int64(FirstNumber + i, numbers[i]);
         }
 
-        if (message is PeerMessage.RecoveryStatusReply { Details: { } details })
+        if (message is PeerMessage.RecoveryStatusReply { Details: var details })
         {
             writer.Message(DetailsField, RecoveryDetailsCodec.Encode(details));
         }
@@ -250,7 +249,7 @@ internal static class RaftMessageCodec
             "SR1" => new PeerMessage.RecoveryStatusReply(from, to, n[4], n[5], n[6], EnumOf<RecoveryStatus>(n[7]))
             {
                 AppliedIndex = n[8],
-                Details = details,
+                Details = details ?? throw new MalformedMessageException("a recovery status without details"),
                 Configuration = bulk.Count == 0 ? null : RaftConfiguration.OfVoters(bulk.Select(VoterOf)),
             },
             _ => throw new MalformedMessageException($"unknown manifest '{manifest}' of a Raft message"),

@@ -4,7 +4,7 @@ using ActorEtcd.Raft.Flow;
 
 namespace ActorEtcd.Raft.Health;
 
-/// <summary>What a follower adds to one heartbeat response per interval. Release 0.2.0 sends none. No quorum is ever counted from it.</summary>
+/// <summary>What a follower adds to one heartbeat response per interval. No quorum is ever counted from it.</summary>
 /// <param name="CanLead">False while it is stopping, recovering or stalled, or while a stage is far behind.</param>
 /// <param name="Unreached">The number of voters to which it has no steady link.</param>
 /// <param name="FlushTime">See <see cref="DiskMonitor.Worst"/>.</param>
@@ -12,7 +12,7 @@ namespace ActorEtcd.Raft.Health;
 /// <param name="Received">While it waits for its disk and has room for more, the last entry that it holds in memory; otherwise 0.</param>
 internal sealed record FollowerReport(bool CanLead, int Unreached, TimeSpan FlushTime, int Priority, long Received = 0)
 {
-    /// <summary>Which voters are unreached, as a sum of <see cref="BitOf"/>. Release 0.3.0 names none.</summary>
+    /// <summary>Which voters are unreached, as a sum of <see cref="BitOf"/>.</summary>
     public long UnreachedSet { get; init; }
 
     /// <summary>See <see cref="Detour"/>.</summary>
@@ -25,9 +25,6 @@ internal sealed record FollowerReport(bool CanLead, int Unreached, TimeSpan Flus
 
     /// <summary>See <see cref="FlowState.StageTime"/>.</summary>
     public TimeSpan StageTime { get; init; }
-
-    /// <summary>The number of unreached voters that the set does not name.</summary>
-    public int Unnamed => Math.Max(0, Unreached - (int)long.PopCount(UnreachedSet));
 
     public static long BitOf(RaftConfiguration configuration, MemberId voter) =>
         configuration.Voters.IndexOf(voter) is >= 0 and < 63 and var position ? 1L << position : 0;

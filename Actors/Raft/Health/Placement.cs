@@ -21,11 +21,6 @@ internal sealed class Placement
     /// <summary>A checkpoint writes megabytes, so it is slow only after the time of this many slow flushes.</summary>
     private const int SlowCheckpointFlushes = 20;
 
-    /// <summary>
-    /// What is assumed of a member before release 0.8.0. It may be just as slow, and would lead without flow control.
-    /// </summary>
-    private const int UnknownStageFlushes = 80;
-
     private const int BackoffDoublingsMax = 6;
 
     private (long Older, long Newer, TimeSpan At) _committed;
@@ -100,10 +95,7 @@ internal sealed class Placement
 
     /// <summary>The leader admits writes by its own window, so a slow stage there would set the pace of all.</summary>
     private static bool IsHeldUpByStage(FollowerReport leader, FollowerReport follower, TimeSpan slowFlush)
-    {
-        var elsewhere = follower.Window is null ? UnknownStageFlushes * slowFlush : follower.StageTime;
-        return IsMuchSlower(leader.StageTime, elsewhere, slowFlush);
-    }
+        => IsMuchSlower(leader.StageTime, follower.StageTime, slowFlush);
 
     // At the start of its recovery, a peer responds only to probes. The followers then reach it, so if the leader went
     // by heartbeats alone, it would hand over to a member that is no better off.
@@ -126,10 +118,10 @@ internal sealed class Placement
     /// <summary>A transfer takes two flushes and two round trips, and is given up after an election timeout.</summary>
     private static bool IsQuick(RaftState s, TimeSpan? step) => step < s.Settings.ElectionTimeout / 2;
 
-    /// <summary>The flush time of the fastest quorum with this many voters to spare; null if there is none.</summary>
-    private static TimeSpan? Slowest(RaftState s, IEnumerable<(MemberId Id, TimeSpan? Flush)> voters, int spare)
+    /// <summary>The flush time of the fastest quorum; null if there is none.</summary>
+    private static TimeSpan? Slowest(RaftState s, IEnumerable<(MemberId Id, TimeSpan? Flush)> voters)
     {
-        var usable = voters.Where(static v => v.Flush is not null).OrderBy(static v => v.Flush).Skip(spare).ToList();
+        var usable = voters.Where(static v => v.Flush is not null).OrderBy(static v => v.Flush).ToList();
         return usable.Select(static v => v.Flush)
             .FirstOrDefault(bar => s.Configuration.IsQuorum(id => usable.Exists(v => v.Id == id && v.Flush <= bar)));
     }
@@ -141,17 +133,9 @@ internal sealed class Placement
     private bool IsCaughtUp(Progress progress) => progress.State == ProgressState.Replicate && progress.Match >= _committed.Older;
 
     private MoveReason? ReasonFor(RaftState s, FollowerReport own, Progress progress)
-    {
-        if (SuccessorFlush(s, progress) is not { } flush)
-        {
-            return null;
-        }
-
-        // Of a member of release 0.2.0, the leader knows only that it has stored more.
-        return progress.Report is { } report ? Compare(own, report with { FlushTime = flush }, s.Settings.SlowFlush)
-            : s.Health.Disk.IsStalled(s.Now) ? MoveReason.Disk
+        => progress.Report is { } report && SuccessorFlush(s, progress) is { } flush
+            ? Compare(own, report with { FlushTime = flush }, s.Settings.SlowFlush)
             : null;
-    }
 
     /// <summary>
     /// A fault that hits all members shows at the leader first, because reports take time. Without the wait of one
@@ -178,7 +162,7 @@ internal sealed class Placement
             return null;
         }
 
-        var present = Slowest(s, s.Leading!.Members.Select(voter => (voter.Id, FlushOf(s, voter))), spare: 0);
+        var present = Slowest(s, s.Leading!.Members.Select(voter => (voter.Id, FlushOf(s, voter))));
         return QuorumFlush(s, successor, countsHidden: !IsQuick(s, present));
     }
 
@@ -191,7 +175,7 @@ internal sealed class Placement
             .Select(voter => countsHidden && successor.Report is not null && IsHidden(s, voter)
                 ? (voter.Id, TimeSpan.Zero)
                 : (voter.Id, FlushOf(s, voter)));
-        var (quorum, own) = (Slowest(s, flushes, successor.Report?.Unnamed ?? 0), successor.Report?.FlushTime);
+        var (quorum, own) = (Slowest(s, flushes), successor.Report?.FlushTime);
         return own > quorum ? own : quorum;
     }
 

@@ -39,7 +39,7 @@ internal readonly record struct Incarnation(ulong DirectoryId, uint Recoveries, 
     }
 }
 
-/// <summary>The incarnations that travel with a Raft message. Release 0.1 neither sends nor reads them.</summary>
+/// <summary>The incarnations that travel with a Raft message.</summary>
 /// <param name="Sender">The sender's own; null during its log recovery, when it makes no claim about its data.</param>
 /// <param name="Receiver">The latest incarnation of the receiver that the sender has seen.</param>
 internal sealed record IncarnationStamp(Incarnation? Sender, Incarnation? Receiver)
@@ -47,7 +47,7 @@ internal sealed record IncarnationStamp(Incarnation? Sender, Incarnation? Receiv
     /// <summary>That of <see cref="Sender"/>.</summary>
     public Lineage Lineage { get; init; }
 
-    /// <summary>The sender's, unless it is empty or matched, or of a release before 0.3.0.</summary>
+    /// <summary>The sender's, unless it is empty or matched.</summary>
     public LogSummary? Log { get; init; }
 
     /// <summary>Sent in place of the summary: the term in which the sender has matched the receiver's log, with its nonce.</summary>

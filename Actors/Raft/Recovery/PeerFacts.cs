@@ -20,7 +20,7 @@ internal readonly record struct PeerFacts
     /// <summary>This member remembers a launch of the sender.</summary>
     public bool HasMet { get; init; }
 
-    /// <summary>The sender names its launch. One that recovers its log claims nothing, nor does release 0.1.</summary>
+    /// <summary>The sender names its launch. One that recovers its log claims nothing.</summary>
     public bool NamesIncarnation { get; init; }
 
     /// <summary>That launch does not continue the one remembered here: the sender has lost data.</summary>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorEtcd.Raft.Recovery;
 
-/// <summary>The part of a <see cref="PeerMessage.RecoveryStatusReply"/> that releases before 0.3.0 neither send nor read.</summary>
+/// <summary>What a <see cref="PeerMessage.RecoveryStatusReply"/> says about the end of the sender's log.</summary>
 /// <param name="LastTerm">The term of the sender's last entry.</param>
 /// <param name="NextVoters">The voters after a membership change that is in the sender's log but not applied; otherwise empty.</param>
 internal sealed record RecoveryDetails(long LastTerm, ImmutableArray<MemberId> NextVoters)

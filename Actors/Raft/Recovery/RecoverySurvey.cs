@@ -9,8 +9,7 @@ namespace ActorEtcd.Raft.Recovery;
 /// the newest configuration that a voter reports, those after a change that one of them has not applied yet, since this member may
 /// have committed it, and those after the removal of one of them.
 /// In each of those lists, the members that lost data must not be a quorum, so that every quorum has a voter that has
-/// its log. If the others are no quorum either, this member is needed in elections, which takes the details that
-/// earlier releases do not report.
+/// its log. If the others are no quorum either, this member is needed in elections.
 /// Single owner: the Raft state.
 /// </summary>
 /// <param name="self">This member.</param>
@@ -52,7 +51,7 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
         .Select(_reports.GetValueOrDefault)
         .SelectMany(report =>
         {
-            var pending = report?.Details?.NextVoters ?? [];
+            var pending = report?.Details.NextVoters ?? [];
             var appliedSince = report?.AppliedIndex > _groupIndex ? report.Configuration?.Voters ?? [] : [];
             return new[] { pending, appliedSince };
         })
@@ -94,7 +93,7 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
         }
 
         return Voters.Select(voter => _reports[voter])
-            .Select(static report => report.Details is { } details ? new LogEnd(details.LastTerm, report.LastIndex) : LogEnd.Unreachable)
+            .Select(static report => new LogEnd(report.Details.LastTerm, report.LastIndex))
             .Aggregate(static (one, other) => one.Reaches(other) ? one : other);
     }
 
@@ -105,8 +104,6 @@ internal sealed class RecoverySurvey(MemberId self, RaftConfiguration group)
     {
         var configuration = new RaftConfiguration(voters, []);
         return configuration.IsQuorum(voter => !HasLostData(voter))
-            || (voters.Length > 1
-                && !configuration.IsQuorum(HasLostData)
-                && voters.All(voter => voter == self || _reports[voter].Details is not null));
+            || (voters.Length > 1 && !configuration.IsQuorum(HasLostData));
     }
 }

@@ -27,7 +27,6 @@ internal static class Stamps
         var peer = message.From;
         if (message.Stamp is not { } stamp)
         {
-            s.StartupGuard?.ExpectNoReport(peer);
             return;
         }
 

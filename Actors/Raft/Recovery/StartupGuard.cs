@@ -22,9 +22,6 @@ internal sealed class StartupGuard(TimeSpan startedAt, TimeSpan electionTimeout)
     /// <summary>Records where a peer's log ends.</summary>
     public void Report(PeerMessage.Probe probe, TimeSpan now) => _reports[probe.From] = (probe.LastTerm, probe.LastIndex, now);
 
-    /// <summary>The peer runs a release that does not respond to probes.</summary>
-    public void ExpectNoReport(MemberId peer) => _reports.TryAdd(peer, default);
-
     /// <summary>Whether this member may support a candidate, itself included, whose log ends like this.</summary>
     public bool Allows(RaftState s, long lastIndex, long lastTerm)
     {

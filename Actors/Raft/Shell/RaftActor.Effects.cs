@@ -93,7 +93,7 @@ internal sealed partial class RaftActor
                 Context.Parent.Tell(new LeadershipChanged(e.Leader, e.Term));
                 break;
             case RaftEffect.EndTerm e:
-                _proposer.Tell(new TermEnded(e.Term, _lastProposal, e.IsFenced));
+                _proposer.Tell(new TermEnded(e.Term, _lastProposal));
                 break;
             case RaftEffect.TransferSucceeded e:
                 CompleteTransfer(new LeadershipTransferred(e.Leader));

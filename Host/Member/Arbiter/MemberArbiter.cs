@@ -65,10 +65,6 @@ internal sealed class MemberArbiter(IRecordStore store, ulong clusterId, Func<Et
                 ? new ArbiterResponse(call.Id, Record: null, obstacle)
                 : new ArbiterResponse(call.Id, record) { Restores = store.Restores };
         }
-        catch (EtcdException refusal) when (refusal.Error == EtcdError.NotCapable)
-        {
-            return new ArbiterResponse(call.Id, Record: null, "every member must run release 0.5.0 or later first");
-        }
         catch (Exception failure)
         {
             return new ArbiterResponse(call.Id, Record: null, failure.Message.ReplaceLineEndings(" "));
@@ -97,7 +93,7 @@ internal sealed class MemberArbiter(IRecordStore store, ulong clusterId, Func<Et
             throw new InvalidOperationException("a standby cannot have one until it is promoted");
         }
 
-        // The level rules out a rollback, which an arbiter that does not work is not worth.
+        // Raising the level reconnects the members, which an arbiter that does not work is not worth.
         _ = store.Read(name);
         running.UseLevelAsync(FeatureTable.ArbiterLevel).AsTask().GetAwaiter().GetResult();
         return store.Swap(name, expected: null, RecordText.Of(ArbiterRecord.Closed));

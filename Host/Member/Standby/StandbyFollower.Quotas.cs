@@ -18,14 +18,7 @@ internal sealed partial class StandbyFollower
             return;
         }
 
-        try
-        {
-            await _node.SubmitAsync(new StandbyRequest.Quotas(attempt, quotas), cancellationToken).ConfigureAwait(false);
-        }
-        catch (EtcdException refusal) when (refusal.Error == EtcdError.NotCapable)
-        {
-            throw new StandbyException("to copy the source's first quota, every member of this cluster must be running and connected, on a release that supports quotas", refusal);
-        }
+        await _node.SubmitAsync(new StandbyRequest.Quotas(attempt, quotas), cancellationToken).ConfigureAwait(false);
     }
 
     /// <returns>Null if the source does not say: it is etcd or an earlier release, or a proxy refuses the call.</returns>

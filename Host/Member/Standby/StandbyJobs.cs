@@ -158,7 +158,6 @@ internal sealed class StandbyJobs(IStandbyNode node, TimeProvider time, Action<L
 
     private static string Describe(Exception failure) => failure switch
     {
-        EtcdException { Error: EtcdError.NotCapable } => "every member of this cluster must be running and connected, on a release that supports standbys",
         EtcdException { Error: EtcdError.NoSpace } full => full.Reason ?? "a disk of this cluster is full",
         EtcdException { Error: EtcdError.RequestTooLarge } => "the source has a value that exceeds --max-request-bytes; raise it on every member",
         EtcdException own => $"this cluster: {EtcdErrors.Of(own.Error).Message}",

@@ -304,11 +304,6 @@ internal sealed class UserCopier(
             var request = new DeclareUsersRequest(auth.Revision, auth.DeclarationsDigest, record);
             await node.DeclareAsync(request, cancellationToken).ConfigureAwait(false);
         }
-        catch (EtcdException refusal) when (refusal.Error == EtcdError.NotCapable)
-        {
-            log(LogLevel.WarningLevel, "standby: the source's record of auth files is not copied; "
-                + "upgrade or start the other members, and it comes with the next copy of the users");
-        }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.AuthOldRevision)
         {
             // Another member has just copied users or their record.

@@ -11,6 +11,17 @@ internal readonly record struct HandshakeLevels(int Supported, int InUse)
     /// <summary>The levels of release 0.1.0, which publishes none.</summary>
     public static readonly HandshakeLevels Base = new(FeatureTable.BaseLevel, FeatureTable.BaseLevel);
 
+    public static string OwnRelease { get; } = typeof(HandshakeLevels).Assembly.GetName().Version!.ToString(3);
+
+    /// <summary>Only a level tells the release of a peer that is too old, because those send no other.</summary>
+    private string OldRelease => Supported switch
+    {
+        1 => "0.1.0",
+        2 => "0.2.0",
+        3 or 4 => "0.3.0 or 0.4.0",
+        _ => "0.5.0 or 0.6.0",
+    };
+
     public static HandshakeLevels Of(FeatureLevels levels) => new(levels.Table.Supported, levels.InUse);
 
     /// <summary>Reads the text of an accepting handshake response. Later releases may append words.</summary>
@@ -23,13 +34,18 @@ internal readonly record struct HandshakeLevels(int Supported, int InUse)
         _ => throw new IOException("invalid feature levels in the handshake response"),
     };
 
-    /// <summary>The text of an accepting handshake response, which release 0.1.0 ignores.</summary>
+    /// <summary>How the text of an accepting handshake response begins.</summary>
     public string ToText() => string.Create(CultureInfo.InvariantCulture, $"{Supported} {InUse}");
 
     /// <summary>Checks a peer's levels against the local ones, and durably adopts its level in use if that is higher.</summary>
     /// <returns>Why the connection must be refused, or null.</returns>
     public string? Negotiate(FeatureLevels local, MemberId self, MemberId peer)
     {
+        if (Supported < local.Table.Floor)
+        {
+            return PeerProblems.OldRelease(peer, OldRelease, OwnRelease).Line;
+        }
+
         var level = Math.Max(InUse, local.InUse);
         var (older, supported) = Supported < local.Table.Supported ? (peer, Supported) : (self, local.Table.Supported);
         if (supported < level)

@@ -7,8 +7,8 @@ namespace ActorEtcd.Host.Member.Transport;
 /// <summary>
 /// The first bytes that a dialing member sends: its id, its cluster's and the intended peer's. The peer
 /// responds with a <see cref="HandshakeResponse"/>. Layout, little endian: magic, feature level in use, supported feature level, three
-/// bytes with the process number and the query flag, cluster id, caller, callee. Release 0.1.0 reads the level in use as a version and refuses any but 1; it sends 0
-/// as its supported level and ignores ours.
+/// bytes with the process number and the query flag, cluster id, caller, callee.
+/// A supported level of 0 stands for 1. The release is only in the response: 0.8.0 would take more bytes for a frame.
 /// </summary>
 internal readonly record struct HandshakeRequest(ulong ClusterId, MemberId From, MemberId To)
 {
@@ -67,18 +67,18 @@ internal readonly record struct HandshakeRequest(ulong ClusterId, MemberId From,
     }
 }
 
-/// <summary>The response to a <see cref="HandshakeRequest"/>: its kind, and up to 255 bytes of text with a refusal's reason, or the <see cref="HandshakeLevels"/> and the process.</summary>
+/// <summary>The response to a <see cref="HandshakeRequest"/>: its kind, and up to 255 bytes of text with a refusal's reason, or the <see cref="HandshakeLevels"/>, the process and the release.</summary>
 internal readonly record struct HandshakeResponse(HandshakeResult Kind, string Reason)
 {
-    public static readonly HandshakeResponse Taken = new(HandshakeResult.Taken, string.Empty);
+    public static readonly HandshakeResponse Undecided = new(HandshakeResult.Undecided, string.Empty);
 
-    public static readonly HandshakeResponse Crossed = new(HandshakeResult.Crossed, string.Empty);
-
-    /// <summary>The process that accepts; 0 for earlier releases.</summary>
+    /// <summary>The process that accepts.</summary>
     public int Process => Reason.Split(' ') is [_, _, var word, ..] && int.TryParse(word, CultureInfo.InvariantCulture, out var process) ? process : 0;
 
     public static HandshakeResponse TakenBy(int process, HandshakeLevels levels)
-        => Taken with { Reason = string.Create(CultureInfo.InvariantCulture, $"{levels.ToText()} {process}") };
+        => new(
+            HandshakeResult.Taken,
+            string.Create(CultureInfo.InvariantCulture, $"{levels.ToText()} {process} {HandshakeLevels.OwnRelease}"));
 
     public static HandshakeResponse Refused(string reason) => new(HandshakeResult.Refused, reason);
 
@@ -104,8 +104,8 @@ internal enum HandshakeResult : byte
     /// <summary>The connection is accepted.</summary>
     Taken = 1,
 
-    /// <summary>No fault: the receiver is still deciding how to start, or is of release 0.1.0 and dials too.</summary>
-    Crossed = 2,
+    /// <summary>No fault: the receiver is still deciding how to start.</summary>
+    Undecided = 2,
 
     Refused = 3,
 }

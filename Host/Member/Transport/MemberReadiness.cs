@@ -8,7 +8,7 @@ namespace ActorEtcd.Host.Member.Transport;
 /// <param name="Id">The member that reports.</param>
 /// <param name="Problem">Why it is not ready, as a phrase that follows its name; empty if it is ready.</param>
 /// <param name="Peers">The members that it is connected to.</param>
-/// <param name="Warning">A fault that does not keep it from being ready, as such a phrase; release 0.2.0 sends none.</param>
+/// <param name="Warning">A fault that does not keep it from being ready, as such a phrase.</param>
 internal sealed record MemberReadiness(
     [property: JsonPropertyName("id")] ulong Id,
     [property: JsonPropertyName("problem")] string Problem,

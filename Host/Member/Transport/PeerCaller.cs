@@ -58,7 +58,7 @@ internal sealed record PeerCaller(ulong ClusterId, MemberId Id, IPAddress? Addre
             first.TrySetResult(new PeerCaller(call.Request.ClusterId, call.Request.From, address));
 
             // The caller only dials again. After a refusal, the other member of a pair would stop continuing alone.
-            call.Respond(HandshakeResponse.Crossed);
+            call.Respond(HandshakeResponse.Undecided);
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
     /// <summary>After this much silence, another connection is dialed and preferred.</summary>
     private const int UnresponsiveTicks = 10;
 
-    /// <summary>After this much silence, the connection is closed. Release 0.1.0 may send heartbeats only every four seconds.</summary>
+    /// <summary>After this much silence, the connection is closed.</summary>
     private const int DeadTicks = 50;
 
     /// <summary>How long a closing connection may take to send its queued frames.</summary>
@@ -82,7 +82,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
     /// <summary>Whether something has arrived well within the last so many ticks, and so was not merely in flight before them.</summary>
     public bool HasReceivedWithin(long ticks) => IsResponsive && _silentTicks + HeartbeatTicks < ticks;
 
-    private bool IsSilent => _silentTicks >= UnresponsiveTicks && !link.HasRareHeartbeats;
+    private bool IsSilent => _silentTicks >= UnresponsiveTicks;
 
     /// <summary>
     /// Whether this connection may have been open when the other went silent, which was up to a heartbeat after its last bytes. The same
@@ -118,7 +118,7 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
     /// <summary>Sends a heartbeat, closes the connection or replaces its reading thread, as needed.</summary>
     public void Tick(bool wasPaused)
     {
-        _doubtTicks = wasPaused && !link.HasRareHeartbeats ? DoubtTicks : Math.Max(_doubtTicks - 1, 0);
+        _doubtTicks = wasPaused ? DoubtTicks : Math.Max(_doubtTicks - 1, 0);
         _ageTicks = Math.Min(_ageTicks + 1, 2 * DeadTicks);
         if (++_idleTicks >= HeartbeatTicks)
         {

@@ -1,7 +1,6 @@
 using ActorEtcd.Members;
 using Akka.Actor;
 using Akka.Event;
-using Akka.Remote;
 using Akka.Remote.Transport;
 
 namespace ActorEtcd.Host.Member.Transport;
@@ -23,9 +22,6 @@ internal sealed class PeerContext(ExtendedActorSystem system, PeerTransportSetup
 
     /// <summary>Akka.Remote's listener for inbound associations.</summary>
     public TaskCompletionSource<IAssociationEventListener> Listener { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    /// <summary>The first frame of each connection. Release 0.1.0 passes it to Akka.Remote, and later releases ignore it.</summary>
-    public byte[] OwnAssociate => field ??= AssociationFrames.Associate(AddressOf(setup.Self), AddressUidExtension.Uid(system));
 
     public static Address AddressOf(MemberId member) => new(MemberAddresses.Scheme, MemberAddresses.SystemName, member.ToString(), MemberAddresses.Port);
 

@@ -102,7 +102,7 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
     private bool PeerHasWrongDates(string reason) =>
         TlsFailure.IsAboutDates(reason) && !TlsFailure.IsNotYetValid(reason) && setup.Tls?.OwnFault() is null;
 
-    /// <returns>Null if the peer declines with <see cref="HandshakeResult.Crossed"/>.</returns>
+    /// <returns>Null if the peer declines with <see cref="HandshakeResult.Undecided"/>.</returns>
     private PeerLink? Connect(MemberId member, PeerUrl url, EndPoint place, bool isQuery, ref bool hasRefused)
     {
         Stream? stream = null;
@@ -135,9 +135,8 @@ internal sealed class PeerDialer(PeerTransportSetup setup, PeerTransportSettings
                 {
                     Levels = Negotiate(member, response),
                     Process = response.Process,
-                    HasRareHeartbeats = response.Reason.Length == 0,
                 },
-                HandshakeResult.Crossed => Leave(socket),
+                HandshakeResult.Undecided => Leave(socket),
                 _ => throw new InvalidAssociationException($"refused: {response.Reason}"),
             };
         }

@@ -17,9 +17,6 @@ internal sealed record PeerLink(Socket Socket, Stream Stream) : IDisposable
     /// <summary>The peer's number for <see cref="Members.ProcessClaim"/>.</summary>
     public int Process { get; init; }
 
-    /// <summary>Whether the dialed peer runs release 0.1.0, whose heartbeats are too rare to show that a connection is unresponsive.</summary>
-    public bool HasRareHeartbeats { get; init; }
-
     /// <summary>Disables Nagle's algorithm and limits unsent bytes in the kernel, so that urgent frames are not delayed.</summary>
     /// <param name="bytesPerSecond">The kernel's pacing rate; 0 for unlimited.</param>
     public static void Prepare(Socket socket, long bytesPerSecond)

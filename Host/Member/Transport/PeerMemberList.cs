@@ -37,7 +37,7 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>The ids of former members.</summary>
     public ImmutableSortedSet<MemberId> Removed { get; init; } = [];
 
-    /// <summary>The peer did not report <see cref="Removed"/>, which releases before 0.7.0 never do.</summary>
+    /// <summary>The peer did not report <see cref="Removed"/>, because it is etcd or its <c>/health</c> failed.</summary>
     public bool OmitsRemoved { get; init; }
 
     /// <summary>A member that was removed between the two requests for this response still counts as listed.</summary>
@@ -52,10 +52,10 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>The responding member serves and has a leader. False during its own log recovery.</summary>
     public bool HasLeader { get; init; }
 
-    /// <summary>The responding member is in log recovery, and so no part of a quorum. Release 0.1.0 does not report it.</summary>
+    /// <summary>The responding member is in log recovery, and so no part of a quorum.</summary>
     public bool IsRecovering { get; init; }
 
-    /// <summary>The responding member if it reports <see cref="ForcedField"/>, which releases before 0.3.0 do not; otherwise none.</summary>
+    /// <summary>The responding member if it reports <see cref="ForcedField"/>; otherwise none.</summary>
     public MemberId Forced { get; init; }
 
     /// <summary>The responding member is one of a pair with an arbiter.</summary>
@@ -64,9 +64,7 @@ internal sealed record PeerMemberList(ulong ClusterId, ImmutableArray<ActorEtcd.
     /// <summary>It continues alone, and so has every committed entry.</summary>
     public bool IsHolder { get; init; }
 
-    /// <summary>
-    /// The latest incarnation of the only voter that a learner has seen. Releases before 0.7.0 report none.
-    /// </summary>
+    /// <summary>The latest incarnation of the only voter that a learner has seen.</summary>
     public Incarnation? SoleVoter { get; init; }
 
     /// <summary>That of a learner which reports <see cref="SoleVoter"/>; otherwise 0.</summary>

@@ -146,7 +146,9 @@ internal sealed class PeerSession
             else
             {
                 HandTo(link.Process);
-                connection.TrySend(new PeerFrame(_context.OwnAssociate, default) { IsUrgent = true });
+
+                // The first frame shows the other end that this one has adopted the connection.
+                connection.TrySend(new PeerFrame(AssociationFrames.Heartbeat, default) { IsUrgent = true });
                 _connections.Add(connection);
                 Select();
                 Wake();

@@ -90,11 +90,6 @@ internal sealed class RunningCluster(IPeerTls? tls, IPAddress? source = null)
                 return null;
             }
 
-            if (response.StatusCode == HttpStatusCode.NotFound)
-            {
-                return MemberReadiness.NotReady(id, "runs release 0.1.0, which cannot report whether it has caught up");
-            }
-
             var report = MemberReadiness.Read(await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync().ConfigureAwait(false));
             return report.Id == id.Value ? report : null;
         }

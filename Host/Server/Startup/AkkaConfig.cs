@@ -1,6 +1,5 @@
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Logging;
-using ActorEtcd.Members;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence;
 using Akka.Configuration;
@@ -20,7 +19,6 @@ internal static class AkkaConfig
         var text = $$"""
             akka.loglevel = {{(options.Log.Threshold == LogSeverity.Debug ? "DEBUG" : "INFO")}}
             akka.cluster.app-version = "{{options.CompatVersion}}"
-            akka.cluster.roles = [{{string.Join(", ", options.AdvertiseClientUrls.Select(static url => $"\"{Escape(PeerNode.RoleOf(url.ToString()))}\""))}}]
             """;
         return ConfigurationFactory.ParseString(NoEmbedding)
             .WithFallback(ConfigurationFactory.ParseString(options.Hocon ?? string.Empty))
@@ -34,9 +32,6 @@ internal static class AkkaConfig
     /// <summary>The configuration of a local actor system without a member.</summary>
     public static Akka.Configuration.Config ForActorsAlone()
         => ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(Embedded()).WithFallback(EtcdConfig.Default());
-
-    internal static string Escape(string path)
-        => path.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
 
     private static Akka.Configuration.Config Embedded()
     {

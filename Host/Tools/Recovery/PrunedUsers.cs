@@ -34,7 +34,7 @@ internal static class PrunedUsers
         try
         {
             // The recovered members are new to the record.
-            file = PruneDefault.Resolve(AuthFile.Open(path), auth, self: default, applied: null);
+            file = PruneDefault.Resolve(AuthFile.Open(path), auth, self: default);
         }
         catch (ConfigException failure)
         {

@@ -33,7 +33,7 @@ public sealed class EarlyCommitSpec
     }
 
     [Theory]
-    [InlineData("older release")]
+    [InlineData("no ticket")]
     [InlineData("slow disk")]
     [InlineData("silence")]
     [InlineData("unfit to lead")]
@@ -53,7 +53,7 @@ public sealed class EarlyCommitSpec
         var slow = Healthy with { FlushTime = TimeSpan.FromMilliseconds(100) };
         _ = obstacle switch
         {
-            "older release" => leader.Receive(Reply(Third) with { Ticket = 0 }),
+            "no ticket" => leader.Receive(Reply(Third) with { Ticket = 0 }),
             "slow disk" => leader.Receive(Reply(Third) with { Report = slow }),
             "unfit to lead" => leader.Receive(Reply(Third) with { Report = Healthy with { CanLead = false } }),
             "no report" => leader.After(1000).Receive(Reply(Second)).Receive(Reply(Third) with { Report = null }),

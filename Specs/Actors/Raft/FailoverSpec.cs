@@ -74,20 +74,17 @@ public sealed class FailoverSpec
         Assert.Equal(last, leader.State.Log.LastIndex);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Forwarded_proposal_is_retried_by_term_or_by_refusal_depending_on_the_leaders_release(bool leaderIsCurrent)
+    [Fact]
+    public void Forwarded_proposal_of_an_ended_term_is_not_retried_again_for_a_late_refusal()
     {
-        var stamp = leaderIsCurrent ? new IncarnationStamp(null, null) : null;
-        var member = new CoreMember().Receive(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0) { Stamp = stamp });
+        var member = new CoreMember().Receive(new PeerMessage.Heartbeat(Second, Me, 1, 0, 0, 0));
         var forward = member.Propose("a").SentOne<PeerMessage.ForwardProposals>();
 
         member.Receive(new PeerMessage.Heartbeat(Third, Me, 2, 0, 0, 0));
-        Assert.Equal(new RaftEffect.EndTerm(1, leaderIsCurrent), Assert.Single(member.Effects.OfType<RaftEffect.EndTerm>()));
+        Assert.Equal(new RaftEffect.EndTerm(1), Assert.Single(member.Effects.OfType<RaftEffect.EndTerm>()));
 
         member.Receive(new PeerMessage.ForwardedProposalsRefused(Second, Me, ProposalRefusal.NoLeader, forward.Origin, forward.Sequence, forward.Payloads));
-        Assert.Equal(!leaderIsCurrent, member.Effects.OfType<RaftEffect.RefuseProposals>().Any());
+        Assert.Empty(member.Effects.OfType<RaftEffect.RefuseProposals>());
     }
 
     [Fact]

@@ -234,17 +234,6 @@ public sealed class FlowControlSpec
     }
 
     [Theory]
-    [InlineData(20, false)]
-    [InlineData(40, true)]
-    public void Leader_hands_over_to_an_older_release_only_if_its_checkpoint_hangs(int seconds, bool handsOver)
-    {
-        var follower = new FollowerReport(CanLead: true, 0, TimeSpan.Zero, 0);
-        var leader = follower with { StageTime = TimeSpan.FromSeconds(seconds) };
-
-        Assert.Equal(handsOver, Placement.Compare(leader, follower, TimeSpan.FromMilliseconds(100)) is not null);
-    }
-
-    [Theory]
     [InlineData(0, 20, 0, true)]
     [InlineData(WindowBytes, 20, 0, false)]
     [InlineData(0, 5, 0, false)]

@@ -40,11 +40,10 @@ public sealed class HealthSpec
         Assert.Equal(new MemberId(successor), member.SentOne<PeerMessage.TimeoutNow>().To);
     }
 
-    /// <summary>Member 5 is down. A report of release 0.3.0 does not say which voter is unreached.</summary>
+    /// <summary>Member 5 is down.</summary>
     [Theory]
     [InlineData(0b10000, true)]
     [InlineData(0b01000, false)]
-    [InlineData(0, false)]
     public void Leader_whose_disk_stalls_moves_only_to_a_member_known_to_reach_a_quorum(long unreached, bool moves)
     {
         var member = new CoreMember(voters: 5).Receive(new PeerMessage.TimeoutNow(Second, Me, 1)).Flush();

@@ -24,10 +24,6 @@ public sealed partial class LogRecoverySpec
     public void Member_does_not_vote_in_a_term_in_which_it_may_have_voted() => Assert.False(Votes(Report(Recovering(2), Second), term: 2));
 
     [Fact]
-    public void Member_does_not_vote_on_the_report_of_an_earlier_release()
-        => Assert.False(Votes(Report(Recovering(2), Second, static reply => reply with { Details = null })));
-
-    [Fact]
     public void One_of_five_acknowledges_nothing_until_every_voter_has_reported()
     {
         var member = Report(Report(Report(Recovering(5), Second), Third), Fourth);

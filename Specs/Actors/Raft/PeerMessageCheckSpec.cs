@@ -18,8 +18,8 @@ public sealed class PeerMessageCheckSpec
         [
             new PeerMessage.EntryCommitted(Second, Me, n, 1), new PeerMessage.EntryCommitted(Second, Me, 1, n),
             new PeerMessage.Probe(Second, Me, n, 1, false), new PeerMessage.Probe(Second, Me, 1, n, false),
-            new PeerMessage.RecoveryStatusReply(Second, Me, 1, n, 1, RecoveryStatus.Following),
-            new PeerMessage.RecoveryStatusReply(Second, Me, 1, 1, n, RecoveryStatus.Following),
+            new PeerMessage.RecoveryStatusReply(Second, Me, 1, n, 1, RecoveryStatus.Following) { Details = new(1, []) },
+            new PeerMessage.RecoveryStatusReply(Second, Me, 1, 1, n, RecoveryStatus.Following) { Details = new(1, []) },
             new PeerMessage.ReadIndexReply(Second, Me, 1, n),
             new PeerMessage.RequestPreVote(Second, Me, 1, n, 1), new PeerMessage.RequestPreVote(Second, Me, 1, 1, n),
             new PeerMessage.RequestVote(Second, Me, 1, n, 1, false),

@@ -21,7 +21,7 @@ public sealed class ProposingSpec
         var member = isChange ? Change(Leader(), Addition) : Leader().Propose("a");
         long term = member.State.Term;
 
-        Assert.Equal([new RaftEffect.EndTerm(term, IsFenced: true)], EndedBy(term + 1));
+        Assert.Equal([new RaftEffect.EndTerm(term)], EndedBy(term + 1));
         Assert.Empty(EndedBy(term + 2));
 
         IEnumerable<RaftEffect.EndTerm> EndedBy(long next) => member

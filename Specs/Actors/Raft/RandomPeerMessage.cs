@@ -34,7 +34,10 @@ internal static class RandomPeerMessage
             14 => new PeerMessage.ForwardedProposalsRefused(from, to, ProposalRefusal.Overloaded, Number(), Number(), payloads),
             15 => new PeerMessage.RequestReadIndex(from, to, Number(), term),
             16 => new PeerMessage.RequestRecoveryStatus(from, to, Number()),
-            17 => new PeerMessage.RecoveryStatusReply(from, to, Number(), Number(), Number(), (RecoveryStatus)random.Next(3)),
+            17 => new PeerMessage.RecoveryStatusReply(from, to, Number(), Number(), Number(), (RecoveryStatus)random.Next(3))
+            {
+                Details = new(Number(), []),
+            },
             18 => new PeerMessage.Probe(from, to, Number(), Number(), Coin()),
             _ => Coin()
                 ? new PeerMessage.ReadIndexReply(from, to, Number(), Number(), Coin())

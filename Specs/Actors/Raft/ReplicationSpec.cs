@@ -381,7 +381,7 @@ public sealed class ReplicationSpec
             var newer = Checkpoint();
             member.After(1000).Receive(new PeerMessage.HeartbeatReply(Third, Me, member.State.Term, 0, 0, member.State.Now.Ticks));
 
-            // Before release 0.7.0, a follower refuses the empty append although it is loading.
+            // Even if the follower refuses the empty append although it is loading.
             var asked = member.SentOne<PeerMessage.AppendEntries>().PrevIndex;
             member.Receive(new PeerMessage.AppendReply(Third, Me, member.State.Term, Accepted: false, asked, 0, 0));
             Assert.Equal(newer, member.SentOne<PeerMessage.InstallSnapshot>().Manifest.Index);

@@ -87,8 +87,8 @@ public sealed class ServingRuleSpec
         Assert.Equal(ServingState.Recovering, StateAt(member, 2));
 
         var context = member.State.Recovery!.Context;
-        member.Receive(new PeerMessage.RecoveryStatusReply(Second, Me, context, 2, 4, RecoveryStatus.Leading))
-            .Receive(new PeerMessage.RecoveryStatusReply(Third, Me, context, 2, 4, RecoveryStatus.Following))
+        member.Receive(new PeerMessage.RecoveryStatusReply(Second, Me, context, 2, 4, RecoveryStatus.Leading) { Details = new(2, []) })
+            .Receive(new PeerMessage.RecoveryStatusReply(Third, Me, context, 2, 4, RecoveryStatus.Following) { Details = new(2, []) })
             .Receive(Append(2, 3, 2, commit: 2, Entry(4, 2)))
             .Flush()
             .Receive(Append(2, 4, 2, commit: 4));

@@ -62,7 +62,7 @@ public sealed class AbandonedCommandsSpec : LongTimeoutTestKit
         var first = _raft.ExpectMsg<Propose>();
 
         await cancel.CancelAsync();
-        _requests.Tell(isLost ? new TermEnded(Term: 5, first.Number, IsFenced: true) : new ProposalsRefused(first.Payloads, ProposalRefusal.NoLeader));
+        _requests.Tell(isLost ? new TermEnded(Term: 5, first.Number) : new ProposalsRefused(first.Payloads, ProposalRefusal.NoLeader));
         _requests.Tell(new LeadershipChanged(new MemberId(2), 6));
         _requests.Tell(new BatchApplied(101, []) { AppliedTerm = 6 });
 

@@ -8,7 +8,7 @@ namespace ActorEtcd.Specs.Actors.Requests;
 public sealed class PendingCommandsSpec
 {
     [Fact]
-    public void Command_is_lost_only_if_it_was_proposed_in_the_fenced_term_that_has_ended()
+    public void Command_is_lost_only_if_it_was_proposed_in_a_term_that_has_ended()
     {
         var commands = new PendingCommands();
         for (var proposal = 0; proposal <= 3; proposal++)
@@ -17,9 +17,11 @@ public sealed class PendingCommandsSpec
             commands.Add(command, TimeSpan.Zero, TimeSpan.FromSeconds(1)).Proposal = proposal;
         }
 
-        commands.EndTerm(new TermEnded(Term: 4, LastProposal: 1, IsFenced: false));
-        commands.EndTerm(new TermEnded(Term: 5, LastProposal: 2, IsFenced: true));
+        commands.EndTerm(new TermEnded(Term: 4, LastProposal: 1));
+        commands.EndTerm(new TermEnded(Term: 5, LastProposal: 2));
 
+        Assert.Equal(1, commands.NextLost(appliedTerm: 5)!.Proposal);
+        Assert.Null(commands.NextLost(appliedTerm: 5));
         Assert.Equal(2, commands.NextLost(appliedTerm: 6)!.Proposal);
         Assert.Null(commands.NextLost(appliedTerm: 6));
     }

@@ -410,7 +410,7 @@ public sealed partial class RequestBatcherActorSpec : LongTimeoutTestKit
     {
         var (applied, lost) = (Submit(), Submit());
         Begin();
-        _requests.Tell(new TermEnded(Term: 5, _raft.ExpectMsg<Propose>().Number, IsFenced: true));
+        _requests.Tell(new TermEnded(Term: 5, _raft.ExpectMsg<Propose>().Number));
         Submit();
         _raft.ExpectMsg<Propose>();
         _requests.Tell(new BatchApplied(101, []) { AppliedTerm = 5 });
@@ -422,17 +422,15 @@ public sealed partial class RequestBatcherActorSpec : LongTimeoutTestKit
         ExpectNoProposal();
     }
 
-    [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, true)]
-    public void Command_that_may_still_commit_or_have_committed_is_not_proposed_again(bool isFenced, bool skipsEntries)
+    [Fact]
+    public void Command_that_may_have_committed_in_skipped_entries_is_not_proposed_again()
     {
         var command = Submit();
         Begin();
-        _requests.Tell(new TermEnded(Term: 5, _raft.ExpectMsg<Propose>().Number, isFenced));
-        _requests.Tell(new BatchApplied(200, []) { AppliedTerm = 6, SkipsEntries = skipsEntries });
+        _requests.Tell(new TermEnded(Term: 5, _raft.ExpectMsg<Propose>().Number));
+        _requests.Tell(new BatchApplied(200, []) { AppliedTerm = 6, SkipsEntries = true });
         ExpectNoProposal();
-        Assert.Equal(skipsEntries, command.IsCompleted);
+        Assert.True(command.IsCompleted);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
 
     private static readonly ImmutableArray<ReadOnlyMemory<byte>> Payloads = [new byte[] { 1, 2 }, new byte[] { 3 }];
 
-    /// <summary>Messages with fields that release 0.1 skips, under manifests that it knows.</summary>
+    /// <summary>Messages with optional fields.</summary>
     private static readonly PeerMessage[] Extended =
     [
         new PeerMessage.Probe(From, To, 4, 5, IsResponse: false) { Stamp = new(new Incarnation(1, 2, 3, 4), new Incarnation(5, 6, 7, 8)) { Lineage = new(9) } },
@@ -61,7 +61,12 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
             Window = new(9, 8, 7) { QueueBytes = 6 },
             StageTime = TimeSpan.FromSeconds(2),
         }),
-        new PeerMessage.RecoveryStatusReply(From, To, 4, 5, 6, RecoveryStatus.Leading) { Configuration = RaftConfiguration.OfVoters(From, To), AppliedIndex = 3 },
+        new PeerMessage.RecoveryStatusReply(From, To, 4, 5, 6, RecoveryStatus.Leading)
+        {
+            Configuration = RaftConfiguration.OfVoters(From, To),
+            AppliedIndex = 3,
+            Details = new(0, []),
+        },
     ];
 
     internal static readonly object[] Examples =
@@ -84,7 +89,7 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
         new PeerMessage.ForwardedProposalsRefused(From, To, ProposalRefusal.Overloaded, 4, 5, Payloads),
         new PeerMessage.RequestReadIndex(From, To, long.MaxValue),
         new PeerMessage.RequestRecoveryStatus(From, To, long.MaxValue),
-        new PeerMessage.RecoveryStatusReply(From, To, 4, 0, 6, RecoveryStatus.LogLost),
+        new PeerMessage.RecoveryStatusReply(From, To, 4, 0, 6, RecoveryStatus.LogLost) { Details = new(0, []) },
         new PeerMessage.ReadIndexReply(From, To, 4, 5),
         new PeerMessage.ReadIndexDenied(From, To, 4, ReadRefusal.TimedOut),
         new LogEvent.EntriesAppended(40, Entries, 39),
@@ -134,7 +139,7 @@ public sealed class RaftMessageSerializerSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Fields_added_after_release_0_1_are_decoded() =>
+    public void Optional_fields_are_decoded() =>
         Assert.All(Extended, message => Assert.Equal($"{message}", $"{_messages.FromBinary(_messages.ToBinary(message), _messages.Manifest(message))}"));
 
     [Fact]

@@ -13,16 +13,10 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 /// Invariant: once auth is enabled, a plan gives bcrypt only <see cref="HashingTime"/>, apart from the users to whom it
 /// gives more access. However many passwords there are, a file that only revokes therefore applies in a second or two.
 /// </para>
-/// <para>
-/// The record needs a feature level. Until all members support it, ordinary requests make the changes.
-/// </para>
 /// </summary>
 internal sealed class AuthFileSync(
     AuthFile source, IAuthCluster cluster, IPasswordHasher hasher, TimeProvider time, ILogger logger)
 {
-    /// <summary>The refreshes in which a member that has just started expects the others to connect.</summary>
-    public const int RefreshesToConnect = 3;
-
     /// <summary>The refreshes after which a connected member that has recorded no file counts as having none.</summary>
     public const int RefreshesToRecord = 10;
 
@@ -83,7 +77,7 @@ internal sealed class AuthFileSync(
         var read = BeginAttempt();
         (_read, _readAt) = (read.Declared, time.GetTimestamp());
         var auth = cluster.Auth;
-        _isReady |= DeclarationPlanner.IsOrdinaryRestart(Resolved(read.Declared, auth, applied: null), auth);
+        _isReady |= DeclarationPlanner.IsOrdinaryRestart(Resolved(read.Declared, auth), auth);
         var (declared, problems) = await CheckAsync(read);
         if (!cluster.Auth.IsEnabled && problems is [var problem, ..])
         {
@@ -178,8 +172,8 @@ internal sealed class AuthFileSync(
         return declared;
     }
 
-    private Declaration Resolved(Declaration declared, AuthState auth, Declaration? applied)
-        => declared with { File = PruneDefault.Resolve(declared.File, auth, cluster.Self, applied?.File) };
+    private Declaration Resolved(Declaration declared, AuthState auth)
+        => declared with { File = PruneDefault.Resolve(declared.File, auth, cluster.Self) };
 
     /// <returns>What the member has applied afterwards.</returns>
     private async Task<Declaration?> SyncAsync(Declaration declared, Declaration? applied)
@@ -188,23 +182,16 @@ internal sealed class AuthFileSync(
         for (var isLinearized = false; ; isLinearized = true)
         {
             var auth = cluster.Auth;
-            var records = !auth.Declarations.IsEmpty || cluster.SupportsRecord;
-            var usable = await WithPlaceholdersInUseAsync(Resolved(declared, auth, applied), auth);
+            var usable = await WithPlaceholdersInUseAsync(Resolved(declared, auth), auth);
             var planner = new DeclarationPlanner(usable, applied, cluster.Self, Hashes);
-            var plan = await planner.PlanAsync(auth, records ? Members() : null);
+            var plan = await planner.PlanAsync(auth, Members());
             var request = DeclareUsersRequest.Between(auth, plan.Auth);
-            var isDone = !request.ChangesAccess && !(records && plan.Auth.Declarations != auth.Declarations);
+            var isDone = !request.ChangesAccess && plan.Auth.Declarations == auth.Declarations;
             if (!isDone && isLinearized)
             {
-                if (!records && auth.IsEnabled && _refreshes < RefreshesToConnect)
-                {
-                    return applied;
-                }
-
-                var changes = AuthChanges.Between(auth, plan.Auth);
                 try
                 {
-                    isDone = await (records ? TryChangeAsync(request, changes) : TryChangeWithoutRecordAsync(changes));
+                    isDone = await TryChangeAsync(auth, request);
                 }
                 catch (EtcdException failure) when (IsLasting(failure.Error))
                 {
@@ -243,7 +230,7 @@ internal sealed class AuthFileSync(
     };
 
     /// <returns>False if another change came first.</returns>
-    private async Task<bool> TryChangeAsync(DeclareUsersRequest request, List<(AuthRequest, string Done)> changes)
+    private async Task<bool> TryChangeAsync(AuthState auth, DeclareUsersRequest request)
     {
         try
         {
@@ -254,36 +241,7 @@ internal sealed class AuthFileSync(
             return false;
         }
 
-        changes.ForEach(change => Log(change.Done));
-        return true;
-    }
-
-    /// <returns>False if the record has begun, or can begin now.</returns>
-    private async Task<bool> TryChangeWithoutRecordAsync(List<(AuthRequest Request, string Done)> changes)
-    {
-        if (cluster.SupportsRecord)
-        {
-            return false;
-        }
-
-        if (cluster.Auth.IsEnabled)
-        {
-            logger.LogWarning(
-                "the cluster cannot record this change of --auth-file, because a member is disconnected or older than "
-                + "0.7.0; until all are connected and upgraded, any member that starts applies its own files");
-        }
-
-        foreach (var (request, done) in changes)
-        {
-            if (HasRecord)
-            {
-                return false;
-            }
-
-            await cluster.SubmitAsync(request);
-            Log(done);
-        }
-
+        AuthChanges.Describe(auth, request).ForEach(Log);
         return true;
     }
 

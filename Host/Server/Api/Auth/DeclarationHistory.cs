@@ -34,13 +34,6 @@ internal sealed record DeclarationHistory(ImmutableArray<DeclaredVersion> Versio
         return (held.IsPending || held.IsRecalled) && wins ? next.Adopt(held) : next;
     }
 
-    /// <summary>Records a version that the member has applied. It is current unless another one is.</summary>
-    public DeclarationHistory WithApplied(MemberId member, Bytes fingerprint)
-    {
-        var next = With(member, fingerprint, goesBack: false);
-        return Current.IsEmpty ? next.Adopt(next.HeldBy(member)!) : next;
-    }
-
     public DeclarationHistory Without(MemberId member) => Keeping(holders => holders.Remove(member));
 
     /// <summary>Forgets removed members, and then the oldest versions that no member has.</summary>

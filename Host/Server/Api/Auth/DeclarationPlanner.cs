@@ -34,12 +34,9 @@ internal sealed class DeclarationPlanner(
                 name => auth.Users[name] is { HasNoPassword: true } or { PasswordHash.IsEmpty: false });
     }
 
-    /// <param name="recording">Null before the record begins, when each member acts on its own files.</param>
-    public async Task<DeclarationPlan> PlanAsync(AuthState auth, DeclaringMembers? recording)
+    public async Task<DeclarationPlan> PlanAsync(AuthState auth, DeclaringMembers members)
     {
-        var members = recording ?? DeclaringMembers.Alone(self);
-        var stored = DeclarationRecord.Decode(auth.Declarations.Memory).Trimmed(members.All);
-        var before = await WithAppliedAsync(stored, auth);
+        var before = DeclarationRecord.Decode(auth.Declarations.Memory).Trimmed(members.All);
         before = before with
         {
             MembersWithoutFile = before.MembersWithoutFile.Union(members.Settled).Remove(self)
@@ -52,20 +49,16 @@ internal sealed class DeclarationPlanner(
         var passwords = await CompareAsync(before, auth);
         var record = WithOffer(before, auth, passwords, counted);
 
-        // Other members may have applied their files over this one's: before the record began, or as a majority.
-        var joinsRecord = stored.File.HeldBy(self) is null && members.All.Count > 1;
+        // Most members may have applied their files over this one's.
         var isOutvoted = record.File.Versions.Skip(1).Any(version => counted.IsMajority(version.Members));
         var isUnchanged = applied?.File.Digest == record.File.Current && before.File.Current == record.File.Current;
-        var now = isUnchanged && !joinsRecord && !isOutvoted ? applied : null;
+        var now = isUnchanged && !isOutvoted ? applied : null;
         var isFileInForce = IsInForce(record.File);
         List<string> warnings = [];
 
         // For a file that is not current, members that have recorded none count too: they may have a newer one.
         var isHeldByMost = members.IsMajority(record.File.HeldBy(self)!.Members);
-
-        // Without the record, removing in every plan would undo the edits of the other members.
-        var mayRemove = recording is null ? now is null : isFileInForce || isHeldByMost;
-        var prunes = declared.File.Prunes && mayRemove;
+        var prunes = declared.File.Prunes && (isFileInForce || isHeldByMost);
         auth = prunes ? DeclaredLimits.Impose(declared.File, record, auth, deletesRoles: isFileInForce) : auth;
 
         // Only a member with the current file knows which of the absent names are still declared.
@@ -98,25 +91,6 @@ internal sealed class DeclarationPlanner(
         bool IsInForce(DeclarationHistory history) => history.HeldBy(self) is { } held
             && held.Fingerprint == history.Current
             && counted.IsAtLeastHalf(held.Members);
-    }
-
-    /// <summary>Adds what the member had applied before the record began, so that a later file can prune it.</summary>
-    private async Task<DeclarationRecord> WithAppliedAsync(DeclarationRecord record, AuthState auth)
-    {
-        if (applied is null || record.File.HeldBy(self) is not null)
-        {
-            return record;
-        }
-
-        record = record.WithNames(applied.File) with { File = record.File.WithApplied(self, applied.File.Digest) };
-        foreach (var login in applied.Passwords)
-        {
-            var history = record.PasswordsOf(login.Key);
-            var fingerprint = await FingerprintAsync(login, history, auth, isUrgent: true);
-            record = record.With(login.Key, history.WithApplied(self, fingerprint!.Value));
-        }
-
-        return record;
     }
 
     private async Task<List<HashedPassword>> CompareAsync(DeclarationRecord record, AuthState auth)

@@ -13,9 +13,6 @@ internal interface IAuthCluster
 
     AuthState Auth { get; }
 
-    /// <summary>Whether every member is known to support <see cref="DeclareUsersRequest"/>.</summary>
-    bool SupportsRecord { get; }
-
     /// <summary>Whether this member of a pair commits while the other does not keep up, even if connected.</summary>
     bool ContinuesAlone { get; }
 
@@ -34,8 +31,6 @@ internal sealed class AuthCluster(EtcdNode node) : IAuthCluster
     public IEnumerable<MemberId> Members => node.Members.Members.Keys;
 
     public AuthState Auth => node.Auth;
-
-    public bool SupportsRecord => node.ClusterLevel >= DeclareUsersRequest.Level;
 
     public bool ContinuesAlone => node.Pair.Current.IsWithoutPeer;
 

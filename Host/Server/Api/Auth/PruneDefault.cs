@@ -8,9 +8,8 @@ namespace ActorEtcd.Host.Server.Api.Auth;
 /// </summary>
 internal static class PruneDefault
 {
-    /// <param name="applied">What this process has applied.</param>
     /// <returns>The file, or its <see cref="AuthFile.WithoutPrune"/>.</returns>
-    public static AuthFile Resolve(AuthFile file, AuthState auth, MemberId self, AuthFile? applied)
+    public static AuthFile Resolve(AuthFile file, AuthState auth, MemberId self)
     {
         if (file.WithoutPrune is not { } former)
         {
@@ -42,9 +41,6 @@ internal static class PruneDefault
         }
 
         // Before the record begins, a start cannot tell an upgrade from an edit.
-        var isFormer = applied is null
-            ? !ReferenceEquals(auth, DeclaredLimits.Impose(file, record, auth, deletesRoles: true))
-            : applied.Digest == former.Digest;
-        return isFormer ? former : file;
+        return ReferenceEquals(auth, DeclaredLimits.Impose(file, record, auth, deletesRoles: true)) ? file : former;
     }
 }

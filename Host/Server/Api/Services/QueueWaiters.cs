@@ -48,18 +48,18 @@ internal sealed class QueueWaiters(EtcdNode node)
             var keepsPlace = givenLease != 0 && isRepeated();
             if (Exit(key, place, isGranted: held is not null) is { } abandoned && !keepsPlace)
             {
-                await LeaveAsync(name, abandoned, isLeaseOwn: givenLease == 0).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await LeaveAsync(name, abandoned).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
     // With the member's rights, because the caller may have lost its own. If this fails, the key ends with its lease.
-    private async Task LeaveAsync(Bytes name, Claim joined, bool isLeaseOwn)
+    private async Task LeaveAsync(Bytes name, Claim joined)
     {
-        // An earlier call may have been granted a key that this one found. An older member grants a key without writing it.
+        // An earlier call may have been granted a key that this one found.
         var isCreator = joined.ConfirmedAt == joined.FencingRevision;
-        var isUnshared = isCreator && (isLeaseOwn || node.ClusterLevel >= FeatureTable.RepeatedLockLevel);
-        await new KeyQueue(new NodeStore(node, Credentials.Internal), name).LeaveAsync(joined, evenIfFirst: isUnshared, CancellationToken.None);
+        await new KeyQueue(new NodeStore(node, Credentials.Internal), name)
+            .LeaveAsync(joined, evenIfFirst: isCreator, CancellationToken.None);
     }
 
     private Place Enter(Bytes key)

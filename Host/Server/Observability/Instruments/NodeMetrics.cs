@@ -59,7 +59,7 @@ internal static class NodeMetrics
         registry.InfoOf(
             "etcd_cluster_version", "Always 1; the label is the cluster's version.", "cluster_version", () => VersionTexts.ShortClusterOf(node));
         registry.GaugeOf("actor_etcd_feature_level_supported", "The highest feature level that this binary supports.", () => node.Levels.Table.Supported);
-        registry.GaugeOf("actor_etcd_feature_level_cluster", "The highest feature level that all members support; a disconnected member counts as the level in use.", () => node.ClusterLevel);
+        registry.GaugeOf("actor_etcd_feature_level_cluster", "The highest feature level that all members support; a disconnected member counts as the level in use, but at least as 6.", () => node.ClusterLevel);
         registry.GaugeOf("actor_etcd_feature_level_in_use", "The feature level in use; binaries below it are refused.", () => node.Levels.InUse);
     }
 

@@ -124,7 +124,6 @@ internal static class QuotaCommands
     {
         StatusCode.Unimplemented => "this server has no quotas by prefix; give the endpoints of members of ActorEtcd 0.3.0 or later",
         StatusCode.InvalidArgument or StatusCode.NotFound => failure.Detail,
-        _ when failure.Is(EtcdErrors.NotCapable) => "the first quota needs every member running and connected, on a release that supports quotas",
         _ => null,
     };
 

@@ -183,7 +183,7 @@ internal sealed class RaftSimMember(RaftSimWorld world, int number)
         {
             (RaftSimBug.IncarnationsIgnored, _) when HasLostLog || world.Members[(int)message.From.Value - 1].HasLostLog => message with { Stamp = null },
             (RaftSimBug.MatchIndexIgnored, PeerMessage.AppendEntries append) => append with { MatchIndex = 0 },
-            (RaftSimBug.PendingChangeIgnored, PeerMessage.RecoveryStatusReply reply) => reply with { Details = reply.Details! with { NextVoters = [] } },
+            (RaftSimBug.PendingChangeIgnored, PeerMessage.RecoveryStatusReply reply) => reply with { Details = reply.Details with { NextVoters = [] } },
             (RaftSimBug.HistoriesUncompared, _) => message with { Stamp = message.Stamp! with { Log = null } },
             (RaftSimBug.MatchedTermIgnored, _) => message with { Stamp = message.Stamp! with { Matched = null } },
             (RaftSimBug.UnstoredAnnounced, PeerMessage.CommitNotice m) => m with { DurableIndex = long.MaxValue },

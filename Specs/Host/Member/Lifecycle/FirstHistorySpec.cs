@@ -29,7 +29,7 @@ public sealed class FirstHistorySpec : IDisposable
         await caller.ConnectAsync(_port);
         await caller.GetStream().WriteAsync(new HandshakeRequest(0xc1, new MemberId(0xb), new MemberId(0xa)).ToBytes());
 
-        Assert.Equal(HandshakeResponse.Crossed, HandshakeResponse.Read(caller.GetStream()));
+        Assert.Equal(HandshakeResponse.Undecided, HandshakeResponse.Read(caller.GetStream()));
         var refusal = await Assert.ThrowsAsync<StartRefusedException>(() => starting);
         Assert.Matches("member b of cluster c1 at 127.0.0.1 has dialed.*state=existing", refusal.Message);
         Assert.True(refusal.IsOtherCluster);

@@ -185,7 +185,7 @@ public sealed class ClusterReadinessSpec
 
     [Theory]
     [InlineData(200, "c1", """{"id":1,"problem":"","peers":[],"newer":1}""", "")]
-    [InlineData(404, "c1", "404 page not found", "runs release 0.1.0, which cannot report whether it has caught up")]
+    [InlineData(404, "c1", "404 page not found", "does not respond")]
     [InlineData(200, "c2", """{"id":1,"problem":"","peers":[]}""", "does not respond")]
     [InlineData(200, "c1", """{"id":2,"problem":"","peers":[]}""", "does not respond")]
     [InlineData(200, "c1", """{"id":1}""", "does not respond")]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft;
@@ -90,12 +91,52 @@ public sealed class HandshakeLevelsSpec
         Assert.False(to.Heard.TryRead(out _));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Release_below_the_floor_is_refused_before_its_level_is_adopted(bool olderDials)
+    {
+        await using var newer = Start(1, supported: 7, floor: 6);
+        await using var older = Start(2, supported: 5, inUse: 5);
+        var (from, to) = olderDials ? (older, newer) : (newer, older);
+
+        from.ActorOf(to).Tell(new PeerMessage.CommitNotice(from.Id, to.Id, 1, 1));
+
+        var release = HandshakeLevels.OwnRelease;
+        await newer.WarnsAsync($"member 2 runs release 0.5.0 or 0.6.0, which cannot form a cluster with release {release}");
+        await (olderDials ? older : newer).WarnsAsync($"to 0.8.0 first, or stop all members and start them with {release}");
+        Assert.False(to.Heard.TryRead(out _));
+        Assert.Empty(_persisted);
+    }
+
+    [Fact]
+    public async Task Members_whose_data_is_below_the_floor_connect_and_count_an_absent_peer_as_the_floor()
+    {
+        await using var one = Start(1, supported: 7, floor: 6);
+        Assert.Equal(6, ClusterLevel(one));
+        await using var two = Start(2, supported: 7, floor: 6);
+
+        await one.ReachAsync(two);
+
+        Assert.Equal(7, ClusterLevel(one));
+        Assert.Empty(_persisted);
+    }
+
+    [Fact]
+    public void Acceptance_names_the_release_after_the_words_that_the_previous_release_reads()
+    {
+        var response = HandshakeResponse.TakenBy(process: 9, new(7, 6));
+
+        Assert.Equal($"7 6 9 {HandshakeLevels.OwnRelease}", response.Reason);
+        Assert.Equal((new HandshakeLevels(7, 6), 9), (HandshakeLevels.Parse(response.Reason), response.Process));
+    }
+
     private int ClusterLevel(PeerEnd end) => end.Peer.Setup.Peers.Levels.ClusterLevel(_members, end.Id);
 
-    private PeerEnd Start(ulong id, int supported, int inUse = 1, bool diskFails = false)
+    private PeerEnd Start(ulong id, int supported, int inUse = 1, bool diskFails = false, int floor = 1)
     {
         var levels = new FeatureLevels(
-            FeatureTable.Current with { Supported = supported },
+            FeatureTable.Current with { Supported = supported, Floor = floor },
             inUse,
             level => _persisted[id] = diskFails ? throw new IOException("disk failure") : level);
         return new PeerEnd(PeerSystem.SetupOf(_members.Members[new MemberId(id)], new PeerBook(_members) { Levels = levels }));

@@ -93,7 +93,7 @@ public sealed class PeerSessionTickSpec : IAsyncLifetime
     [Fact]
     public async Task Peer_with_a_healthy_connection_is_not_dialed()
     {
-        using var peer = Connect(isOutgoing: true, staysResponsive: true);
+        using var peer = Connect(isOutgoing: true);
         _session.Send(Frame);
 
         await _clock.TickAsync(Second / 2);
@@ -104,13 +104,18 @@ public sealed class PeerSessionTickSpec : IAsyncLifetime
     [Fact]
     public async Task Messages_move_from_a_silent_connection_to_an_older_one_although_no_dial_succeeds()
     {
-        using var older = Connect(isOutgoing: false, staysResponsive: true);
+        using var older = Connect(isOutgoing: false);
         older.WriteByte(0);
         _session.Send(Frame);
         Receive(older, static frame => frame.Length == Frame.Length);
-        using var newer = Connect(isOutgoing: true, staysResponsive: false);
+        using var newer = Connect(isOutgoing: true);
 
-        await _clock.TickAsync(6 * Second);
+        for (var second = 0; second < 6; second++)
+        {
+            older.WriteByte(0);
+            await _clock.TickAsync(Second);
+        }
+
         _session.Send(Frame);
 
         Receive(older, static frame => frame.Length == Frame.Length);
@@ -136,13 +141,13 @@ public sealed class PeerSessionTickSpec : IAsyncLifetime
         => Poll.UntilAsync($"dial {count}", WaitTimeout, () => Task.FromResult(_port.Accepted >= count));
 
     /// <returns>The peer's end, once the session has adopted the connection.</returns>
-    private NetworkStream Connect(bool isOutgoing, bool staysResponsive)
+    private NetworkStream Connect(bool isOutgoing)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var own = new Socket(SocketType.Stream, ProtocolType.Tcp);
         own.Connect(listener.LocalEndpoint);
-        var link = new PeerLink(own, new NetworkStream(own)) { HasRareHeartbeats = staysResponsive };
+        var link = new PeerLink(own, new NetworkStream(own));
         new Thread(() => _session.Serve(link, isOutgoing)) { IsBackground = true }.Start();
         var peer = new NetworkStream(listener.AcceptSocket(), ownsSocket: true);
         peer.ReadTimeout = (int)WaitTimeout.TotalMilliseconds;

@@ -137,11 +137,10 @@ public sealed class PeerTransportSpec : IAsyncLifetime
         await Start(_one, BookOf(_two)).ReachAsync(two);
     }
 
-    // Release 0.1.0 declines a connection while it is dialing, and promises that its own is on the way.
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Member_whose_dial_has_crossed_is_reached_whether_its_own_arrives_late_or_never(bool comes)
+    public async Task Member_that_declined_while_undecided_is_reached_whether_it_dials_or_not(bool comes)
     {
         using var listener = new TcpListener(IPAddress.Loopback, new Uri(_one.PeerUrls[0]).Port);
         listener.Start();
@@ -151,7 +150,7 @@ public sealed class PeerTransportSpec : IAsyncLifetime
         using (var caller = new NetworkStream(await listener.AcceptSocketAsync().WaitAsync(WaitTimeout), ownsSocket: true))
         {
             await caller.ReadExactlyAsync(new byte[HandshakeRequest.Size]);
-            await caller.WriteAsync(HandshakeResponse.Crossed.ToBytes());
+            await caller.WriteAsync(HandshakeResponse.Undecided.ToBytes());
             await EndAsync(caller.Socket);
         }
 

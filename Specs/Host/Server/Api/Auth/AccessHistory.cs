@@ -242,12 +242,10 @@ internal sealed class AccessHistory(string directory, int seed)
         await File.WriteAllTextAsync(host.Path, host.File.Json);
         (host.Loaded, host.Applied) = ([], []);
         _cluster.Interference = _cluster.Auth.IsEnabled && _random.Next(5) == 0 ? ChangeByHand : null;
-        var before = _cluster.Auth;
         await _cluster.StartAsync(host.Id, host.Path);
         _cluster.Interference = null;
         Read(host, "starts");
         StaleStarts += _model.IsCurrent(host.File) ? 0 : 1;
-        CheckSingleChanges(before);
     }
 
     private async Task RefreshAsync(Machine host)
@@ -405,24 +403,6 @@ internal sealed class AccessHistory(string directory, int seed)
                     _cluster.Version, requester, commonName: null, (auth, who) => auth.CheckRead(who, key, default));
             }
         }
-    }
-
-    // A cluster with an older member gets there through single requests, and clients see each state in between.
-    private void CheckSingleChanges(AuthState state)
-    {
-        if (!state.IsEnabled)
-        {
-            return;
-        }
-
-        var (old, wanted) = (AccessOf(state), AccessOf(_cluster.Auth));
-        foreach (var (request, done) in AuthChanges.Between(state, _cluster.Auth))
-        {
-            state = AuthTransitions.Apply(state, request);
-            Require(AccessOf(state).IsSubsetOf(old.Union(wanted)), $"too much access after: {done}");
-        }
-
-        Require(AccessOf(state).SetEquals(wanted), "single requests give other access");
     }
 
     // This asks the model only which file is current. It holds once any member of the majority has run.

@@ -36,7 +36,6 @@ public sealed class AuthFileStartSpec : IDisposable
     public async Task First_start_with_a_changed_file_is_ready_only_after_its_plan(bool hasRecord, string file)
     {
         await BeginAsync(hasRecord);
-        Cluster.SupportsRecord = true;
         var member = Launch(1, file);
 
         Assert.False(Assert.Single(await ReadinessDuringBcryptAsync(member)));
@@ -50,19 +49,6 @@ public sealed class AuthFileStartSpec : IDisposable
         Cluster.Apply(new AuthRequest.UserDelete("ci"));
 
         Assert.False(Assert.Single(await ReadinessDuringBcryptAsync(Launch(1, Old))));
-    }
-
-    [Fact]
-    public async Task Start_that_waits_for_the_others_to_connect_is_not_ready_until_it_applies_its_file()
-    {
-        await BeginAsync(hasRecord: false);
-        var member = Cluster.Running[1] = Launch(1, WithRole);
-
-        await member.StartAsync();
-        Assert.Equal(("ci: root:old", false), (_hosts.Logins(), member.IsReady));
-
-        await Cluster.RefreshAsync(AuthFileSync.RefreshesToConnect);
-        Assert.Equal(("app: ci: root:old", true), (_hosts.Logins(), member.IsReady));
     }
 
     [Theory]
@@ -110,9 +96,11 @@ public sealed class AuthFileStartSpec : IDisposable
 
     private async Task BeginAsync(bool hasRecord)
     {
-        Cluster.SupportsRecord = hasRecord;
         await _hosts.StartAsync(Old, 1, 2, 3);
-        Assert.Equal(hasRecord, !_hosts.Auth.Declarations.IsEmpty);
+        if (!hasRecord)
+        {
+            Cluster.StopAndDropRecord();
+        }
     }
 
     private AuthFileSync Launch(int host, string file)

@@ -20,16 +20,12 @@ public sealed class DeclarationHistorySpec
         Assert.Equal(Final, offered.Offer(Two, Final, isKnown: false, Three).Current);
     }
 
-    [Fact]
-    public void Version_that_a_member_applied_before_the_record_does_not_replace_the_current_one()
-        => Assert.Equal(Final, DeclarationHistory.Empty.WithApplied(One, Final).WithApplied(Two, Draft).Current);
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void Earlier_version_of_most_members_is_current_only_if_one_of_them_has_gone_back_to_it(bool wentBack)
     {
-        var history = DeclarationHistory.Empty.WithApplied(One, Draft)
+        var history = DeclarationHistory.Empty.Offer(One, Draft, isKnown: false, DeclaringMembers.Alone(One))
             .Offer(One, Final, isKnown: true, Three)
             .Offer(new(3), Final, isKnown: false, Three);
         history = (wentBack ? history : history.Without(One)).Offer(One, Draft, isKnown: wentBack, Three);

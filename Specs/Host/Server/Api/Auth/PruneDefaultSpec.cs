@@ -15,12 +15,9 @@ public sealed class PruneDefaultSpec : IDisposable
 
     public void Dispose() => _hosts.Dispose();
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Edit_revokes_what_it_drops(bool hasRecord)
+    [Fact]
+    public async Task Edit_revokes_what_it_drops()
     {
-        _hosts.Cluster.SupportsRecord = hasRecord;
         await _hosts.StartAsync(Wide, 1, 2, 3);
 
         await _hosts.SaveAsync("auth.json", Narrow, 1, 2, 3);

@@ -32,9 +32,6 @@ internal sealed class SimAuthCluster(IPasswordHasher hasher)
     /// <summary>Those that do nothing, but whose connections have not timed out yet.</summary>
     public HashSet<ulong> Frozen { get; } = [];
 
-    /// <summary>False while a member is down or runs an older release, unless the level is in use.</summary>
-    public bool SupportsRecord { get; set; } = true;
-
     /// <summary>Runs once, just before a member's next command is applied.</summary>
     public Action? Interference { get; set; }
 
@@ -79,6 +76,14 @@ internal sealed class SimAuthCluster(IPasswordHasher hasher)
         return error;
     }
 
+    /// <summary>Stops all members, and leaves the users as in data from before the record existed.</summary>
+    public void StopAndDropRecord()
+    {
+        Running.Clear();
+        Apply(new DeclareUsersRequest(Auth.Revision, Auth.DeclarationsDigest, Bytes.Empty));
+        Assert.True(Auth.Declarations.IsEmpty);
+    }
+
     /// <summary>Continues from a checkpoint of the state.</summary>
     public void Load(Applier state)
     {
@@ -96,8 +101,6 @@ internal sealed class SimAuthCluster(IPasswordHasher hasher)
 
         public AuthState Auth => cluster.Auth;
 
-        public bool SupportsRecord => cluster.SupportsRecord;
-
         public bool ContinuesAlone => cluster.ContinuesAlone;
 
         public bool IsConnected(MemberId member) => cluster.Running.ContainsKey(member.Value)
@@ -112,7 +115,6 @@ internal sealed class SimAuthCluster(IPasswordHasher hasher)
 
         public Task SubmitAsync(RaftCommand command)
         {
-            Assert.True(SupportsRecord || FeatureTable.Current.LevelOf(command) == FeatureTable.BaseLevel);
             var interference = cluster.Interference;
             cluster.Interference = null;
             interference?.Invoke();

@@ -17,6 +17,8 @@ internal sealed class SimAuthHosts : IDisposable
 
     public const string New = "{'prune': true, 'users': {'root': {'passwordFile': 'new'}}}";
 
+    private const int StepSeconds = 3;
+
     private readonly TempDir _dir = new();
 
     public SimAuthCluster Cluster { get; } = new(new Bcrypt(Bcrypt.CostMin));
@@ -57,7 +59,7 @@ internal sealed class SimAuthHosts : IDisposable
         foreach (var host in hosts)
         {
             await Cluster.StartAsync((ulong)host, Write(host, "auth.json", json));
-            await Cluster.RefreshAsync(AuthFileSync.RefreshesToConnect);
+            await Cluster.RefreshAsync(StepSeconds);
         }
     }
 
@@ -65,7 +67,7 @@ internal sealed class SimAuthHosts : IDisposable
     public Task SaveAsync(string name, string text, params int[] hosts)
     {
         Array.ForEach(hosts, host => Write(host, name, text));
-        return Cluster.RefreshAsync(AuthFileSync.RefreshesToConnect);
+        return Cluster.RefreshAsync(StepSeconds);
     }
 
     /// <summary>Stops all members, and gives the cluster these instead.</summary>

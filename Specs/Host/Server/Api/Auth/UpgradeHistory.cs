@@ -34,12 +34,10 @@ internal sealed class UpgradeHistory(int seed) : IDisposable
     public async Task RunAsync()
     {
         Renew(first: 1, count: _random.Next(2, 4));
-        Cluster.SupportsRecord = _random.Next(4) > 0;
-        await LiveUnderOldReleaseAsync();
+        await LiveUnderOldReleaseAsync(hasRecord: _random.Next(4) > 0);
         var before = Access;
         HadLeftovers = _members.All(host => _files[host] != before);
 
-        Cluster.SupportsRecord = true;
         var mixed = Enumerable.Range(0, 5).Select(_ => (Host: Pick(_members), IsOld: _random.Next(3) == 0)).ToArray();
         foreach (var (host, isOld) in mixed.Concat(_members.Select(static host => (host, false))))
         {
@@ -61,16 +59,16 @@ internal sealed class UpgradeHistory(int seed) : IDisposable
         return $"{{{(isOld ? "'prune': false, " : "")}'users': {{'root': {{}}{string.Concat(entries)}}}}}";
     }
 
-    private async Task LiveUnderOldReleaseAsync()
+    private async Task LiveUnderOldReleaseAsync(bool hasRecord)
     {
         // Without the record, a start with another file changes access in every release.
-        var files = Enumerable.Range(0, Cluster.SupportsRecord ? 3 : 1).Select(_ => NewFile()).ToArray();
+        var files = Enumerable.Range(0, hasRecord ? 3 : 1).Select(_ => NewFile()).ToArray();
         foreach (var file in files)
         {
             await PushUnderOldReleaseAsync(file, _members);
         }
 
-        switch (Cluster.SupportsRecord ? _random.Next(4) : -1)
+        switch (hasRecord ? _random.Next(4) : -1)
         {
             case 0:
                 await PushUnderOldReleaseAsync(NewFile(), [Pick(_members)]);
@@ -82,6 +80,11 @@ internal sealed class UpgradeHistory(int seed) : IDisposable
                 break;
             default:
                 break;
+        }
+
+        if (!hasRecord)
+        {
+            Cluster.StopAndDropRecord();
         }
 
         var user = Pick(Names);

@@ -71,20 +71,16 @@ public sealed class QueueWaitersSpec : NodeSpecBase
     }
 
     [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 0)]
-    public async Task First_call_that_gives_up_among_older_members_keeps_its_key_only_with_a_lease_of_its_client(
-        bool hasOne, int keys)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task First_call_that_gives_up_leaves_no_key_with_or_without_a_lease_of_its_client(bool hasOne)
     {
-        var older = FeatureTable.Current with { Supported = FeatureTable.RepeatedLockLevel - 1 };
-        var levels = new FeatureLevels(older, FeatureTable.BaseLevel, static _ => { });
-        Settings = Settings with { Peers = new PeerBook(MemberTable.Of(7, [])) { Levels = levels } };
         var (holder, lease) = await HeldAsync();
         await holder.ResignAsync(CancellationToken.None);
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => AcquireAsync(hasOne ? lease : 0, Gone));
 
-        Assert.Equal(keys, (await ContentAsync(_node)).Length);
+        Assert.Empty(await ContentAsync(_node));
     }
 
     [Theory]
