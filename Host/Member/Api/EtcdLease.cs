@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
-using ActorEtcd.Host.Member.Hosting.Downing;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
@@ -56,27 +55,8 @@ public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
     /// Called once, on a dedicated thread, if the lease is lost other than by <see cref="Release"/>. Its argument is null if the lease was
     /// revoked or taken over, and otherwise the cause. It replaces the callback of an earlier call.
     /// </param>
-    public override async Task<bool> Acquire(Action<Exception?> leaseLostCallback)
-    {
-        while (true)
-        {
-            try
-            {
-                return await RunAsync("acquired", token => HoldAsync(leaseLostCallback, token)).ConfigureAwait(false);
-            }
-            catch (LeaseException failure) when (DownedInstances.IsLackOfSpace(failure.InnerException)
-                && Etcd.Get(_system).Downed is { } downed && downed.IsOfResolver(this))
-            {
-                // The resolver takes any failure for a defeat, and a full store would defeat every side. So a side
-                // waits for space, as long as it can read that it has not lost.
-                await downed.PauseForSpaceAsync(failure).ConfigureAwait(false);
-                if (await RunAsync("acquired", downed.ContainsSelfAsync).ConfigureAwait(false))
-                {
-                    return false;
-                }
-            }
-        }
-    }
+    public override Task<bool> Acquire(Action<Exception?> leaseLostCallback)
+        => RunAsync("acquired", token => HoldAsync(leaseLostCallback, token));
 
     /// <summary>Releases the lease. <see cref="CheckLease"/> turns false before another owner can acquire it.</summary>
     /// <returns>True, also if the lease was not held.</returns>
@@ -85,12 +65,6 @@ public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
     {
         if (_holding is { Session.State: SessionState.Active or SessionState.Closed } held)
         {
-            if (Etcd.Get(_system).Downed?.StillNeeds(this) == true)
-            {
-                // The split brain resolver asks again every second.
-                return false;
-            }
-
             await held.Session.CloseAsync(cancellationToken).ConfigureAwait(false);
         }
 

@@ -13,7 +13,6 @@ namespace ActorEtcd.Host.Member.Hosting.Clustering;
 /// Serving          the store has responded to a linearizable read: register
 /// Register         tell the others, through the store, that this instance reads their records
 /// Downed           the resolver of another instance has downed this one
-/// MemberDowned     record it
 /// EtcdNodeFailed   hand over shards and singletons, and shut down
 /// </code>
 /// </summary>
@@ -32,7 +31,6 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, bool leaves
 
     protected override void PreStart()
     {
-        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberDowned));
         Context.System.EventStream.Subscribe(Self, typeof(EtcdNodeFailed));
         if (_etcd.Node.Exception?.InnerException is NodeFailedException failure)
         {
@@ -66,9 +64,6 @@ internal sealed class ClusterMembershipActor(DownedInstances downed, bool leaves
             case Refused refused:
                 _log.Warning("WithEtcdClustering needs to read {0}, retrying: {1}", downed.OwnKey, refused.Reason);
                 Timers.StartSingleTimer(nameof(Follow), new Follow(), RetryPause);
-                break;
-            case ClusterEvent.MemberDowned other:
-                _ = downed.RecordAsync(other.Member.UniqueAddress);
                 break;
             case EtcdNodeFailed when leavesWhenNodeFails:
                 _log.Error("this instance leaves the Akka cluster and shuts down, because its node has failed");

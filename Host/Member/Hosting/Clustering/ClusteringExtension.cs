@@ -56,7 +56,7 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         }
 
         WarnOfReplaced(system, setup.Earlier);
-        var downed = etcd.Downed = new DownedInstances(system, TimeProvider.System);
+        var downed = etcd.Downed = new DownedInstances(system);
         system.SystemActorOf(
             Props.Create(() => new ClusterMembershipActor(downed, leaves)).WithDeploy(Deploy.Local));
         if (FormationSettings.Of(system, downed, seeds, setup.Discovery) is { } formation)
@@ -65,13 +65,10 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         }
 
         var cluster = Cluster.Get(system);
-        if (cluster.DowningProvider is QuorumDowningProvider provider)
-        {
-            var props = Props.Create(() => new DowningActor(downed, provider));
-            system.SystemActorOf(
-                props.WithDispatcher(cluster.Settings.UseDispatcher).WithDeploy(Deploy.Local), DowningActor.Name);
-        }
-
+        var provider = (QuorumDowningProvider)cluster.DowningProvider;
+        var props = Props.Create(() => new DowningActor(downed, provider));
+        system.SystemActorOf(
+            props.WithDispatcher(cluster.Settings.UseDispatcher).WithDeploy(Deploy.Local), DowningActor.Name);
         return downed;
     }
 
@@ -92,6 +89,12 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         if (system.Settings.Config.GetString(Strategy) is not "lease-majority" and var other)
         {
             throw new ConfigurationException($"a later call has set {Strategy} to {other}; call WithEtcdClustering after WithClustering");
+        }
+
+        if (new ClusterSettings(system.Settings.Config, system.Name).DowningProviderType != typeof(QuorumDowningProvider))
+        {
+            throw new ConfigurationException(
+                $"a later call has set {Provider}; remove that setting, or call WithEtcdClustering after it");
         }
     }
 

@@ -10,15 +10,12 @@ namespace ActorEtcd.Client;
 /// <summary>The options of <c>WithEtcdClustering</c>.</summary>
 public sealed class EtcdClusteringOptions
 {
-    // These settings apply while DowningActor leaves the decisions to Akka's resolver.
-    // The lease already keeps two sides from surviving, and downing all instances would take the store down too.
-    // DownedInstances decides when the lease is released, and FormationActor when the seed nodes are joined.
+    // DowningActor decides. It shares the lease of this strategy with instances that run Akka's resolver.
     private static readonly string Resolver = $$"""
         akka.cluster.downing-provider-class = "{{typeof(QuorumDowningProvider).FullName}}, ActorEtcd.Member"
         {{DowningReport.Resolver}} {
           active-strategy = lease-majority
           lease-majority.lease-implementation = {{EtcdLeaseOptions.Path}}
-          lease-majority.release-after = 1s
           down-all-when-unstable = off
         }
         """;

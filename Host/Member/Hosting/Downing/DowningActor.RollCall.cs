@@ -146,7 +146,7 @@ internal sealed partial class DowningActor
         _owesReport = false;
         var suspects = _cluster.State.Members.Where(member => !_cluster.FailureDetector.IsAvailable(member.Address));
         var report = new InstanceReport([.. suspects.Select(NameOf)]);
-        var isRegistered = _records.MemberOf(DownedInstances.NameOf(_cluster.SelfUniqueAddress)) is not null;
+        var isRegistered = _records.IsRegistered(DownedInstances.NameOf(_cluster.SelfUniqueAddress));
         Start(Request.Report, async _ =>
         {
             // A voter that reports without its registration would count as a client.

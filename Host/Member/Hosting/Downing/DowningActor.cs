@@ -22,10 +22,9 @@ namespace ActorEtcd.Host.Member.Hosting.Downing;
 /// </summary>
 /// <remarks>
 /// Another instance is downed only once the store has a record of it. It then stops before its work is taken over:
-/// either it reads the record, or it cannot read the store and downs itself. While the cluster has an instance of
-/// release 0.6.0, Akka's resolver decides, as that instance expects. An outsider, which has not registered at all, is
+/// either it reads the record, or it cannot read the store and downs itself. An outsider, which has not registered, is
 /// downed if it is unreachable. It may be a plain seed node, or run Akka's resolver with our lease, so whichever side
-/// writes that lease's key first survives. An instance without the store downs only itself and instances of both kinds.
+/// writes that lease's key first survives. An instance without the store downs only itself and outsiders.
 /// An outsider's resolver can also keep the side without the store, so Akka's list does not show which side has won.
 /// </remarks>
 internal sealed partial class DowningActor(DownedInstances downed, QuorumDowningProvider provider)
@@ -53,8 +52,6 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
 
     /// <summary>The instances that have not come back, each with the last time that Akka waited for it.</summary>
     private Dictionary<string, TimeSpan> _missing = [];
-    private IActorRef? _akkaResolver;
-    private bool _hasRunAkkaResolver;
     private bool _isStopping;
     private TimeSpan? _unreachableSince;
     private TimeSpan _confirmedAt;
@@ -66,7 +63,6 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         Report,
         Call,
         Decide,
-        Release,
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -123,13 +119,10 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
     private void OnTick()
     {
         var state = _cluster.State;
-        var hasUnreachable = state.Unreachable.Any(IsActive);
         var now = Now;
         UpdateMissing(state, now);
         _unreachableSince = _missing.Count > 0 ? _unreachableSince ?? now : null;
         ReportIfCalled();
-        var isStoreSilent = Now > _unreachableSince + _stableAfter / 2 && Now > _confirmedAt + _stableAfter / 2;
-        ChooseResolver(state, hasUnreachable, isStoreSilent);
         if (_unreachableSince is not { } since || _isStopping)
         {
             _hasThisActor.Clear();
@@ -151,11 +144,8 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
             return;
         }
 
-        AskForReleases(state);
-        if (!state.Members.Any(ExpectsAkkaResolver))
-        {
-            Resolve(state);
-        }
+        AskForThisActor(state);
+        Resolve(state);
     }
 
     // One that was downed without a record may run on, with the store. It is missing until the store has responded.
@@ -171,34 +161,8 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         }
     }
 
-    // A member counts until it is removed, by when the resolver has begun to record its downing.
-    // Without the store, the resolver would fail to get its lease, and then down all the instances that it reaches.
-    private void ChooseResolver(ClusterEvent.CurrentClusterState state, bool hasUnreachable, bool isStoreSilent)
-    {
-        var needsAkkaResolver = (hasUnreachable || _akkaResolver is not null) && !isStoreSilent
-            && state.Members.Any(ExpectsAkkaResolver);
-        if (needsAkkaResolver)
-        {
-            _hasRunAkkaResolver = true;
-            _akkaResolver ??= Context.ActorOf(provider.AkkaResolver.DowningActorProps
-                .WithDispatcher(_cluster.Settings.UseDispatcher).WithDeploy(Deploy.Local));
-        }
-        else if (_akkaResolver is not null)
-        {
-            Context.Stop(_akkaResolver);
-            _akkaResolver = null;
-        }
-        else if (_hasRunAkkaResolver && downed.ResolverLease.CheckLease())
-        {
-            Start(Request.Release, _ => downed.ResolverLease.Release());
-        }
-    }
-
     private bool IgnoresRollCalls(AkkaMember member)
-        => _records.MemberOf(NameOf(member)) is null && !_hasThisActor.GetValueOrDefault(NameOf(member));
-
-    private bool ExpectsAkkaResolver(AkkaMember member)
-        => _records.IsRegistered(NameOf(member)) && _records.MemberOf(NameOf(member)) is null;
+        => !_records.IsRegistered(NameOf(member)) && !_hasThisActor.GetValueOrDefault(NameOf(member));
 
     // Its resolver has then downed the instances that it cannot reach, and it writes no record of that.
     private bool IsWinningOutsider(string? leaseOwner)
@@ -235,7 +199,7 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
 
     // A record may be missing only because this instance or that one cannot use the store. A role would tell too, but
     // the roles are the application's: setting them would hide those of a configuration that it appends later.
-    private void AskForReleases(ClusterEvent.CurrentClusterState state)
+    private void AskForThisActor(ClusterEvent.CurrentClusterState state)
     {
         foreach (var member in state.Members.Where(IgnoresRollCalls))
         {
@@ -244,19 +208,19 @@ internal sealed partial class DowningActor(DownedInstances downed, QuorumDowning
         }
     }
 
-    // An instance of an earlier release relies on its side's leader to down it. But when this instance goes down, the
-    // next leader, or one of that release, would only begin to wait for stable-after.
+    // An outsider relies on its side's leader to down it. But when this instance goes down, the next leader, which may
+    // be an outsider, would only begin to wait for stable-after.
     private void StopWithoutStore(ClusterEvent.CurrentClusterState state)
     {
         _isStopping = true;
         _log.Warning("this instance downs itself, because it reaches neither all other instances nor the store, "
             + "or an instance that it does not reach holds the resolver's lease");
-        var earlier = state.Members.Except(state.Unreachable)
+        var outsiders = state.Members.Except(state.Unreachable)
             .Where(member => IsActive(member) && IgnoresRollCalls(member) && _hasThisActor.ContainsKey(NameOf(member)))
             .Select(static member => member.Address).ToList();
-        if (state.Leader == _cluster.SelfAddress || earlier.Contains(state.Leader))
+        if (state.Leader == _cluster.SelfAddress || outsiders.Contains(state.Leader))
         {
-            earlier.ForEach(_cluster.Down);
+            outsiders.ForEach(_cluster.Down);
         }
 
         _cluster.Down(_cluster.SelfAddress);

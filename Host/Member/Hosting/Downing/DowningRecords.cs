@@ -33,9 +33,9 @@ internal sealed class DowningRecords(DownedInstances keys)
 
     public bool IsDowned(string instance) => _entries.ContainsKey(keys.DownedKeyOf(instance));
 
-    public bool IsRegistered(string instance) => _entries.ContainsKey(keys.ReaderKeyOf(instance));
+    public bool IsRegistered(string instance) => MemberOf(instance) is not null;
 
-    /// <summary>Null unless the instance is known to take part in roll calls, which release 0.6.0 does not.</summary>
+    /// <summary>Null unless the instance has registered for roll calls.</summary>
     public MemberId? MemberOf(string instance)
         => _entries.GetValueOrDefault(keys.ReaderKeyOf(instance)) is { Value.IsEmpty: false } registration
             ? InstanceReport.MemberOf(registration.ToString())

@@ -8,9 +8,9 @@ namespace ActorEtcd.Host.Member.Hosting.Downing;
 /// <summary>Leaves downing to the <see cref="DowningActor"/>, with the settings of Akka's resolver.</summary>
 internal sealed class QuorumDowningProvider(ActorSystem system, Cluster cluster) : IDowningProvider
 {
-    public SplitBrainResolverProvider AkkaResolver { get; } = new(system, cluster);
+    private readonly SplitBrainResolverProvider _akkaResolver = new(system, cluster);
 
-    public TimeSpan DownRemovalMargin => AkkaResolver.DownRemovalMargin;
+    public TimeSpan DownRemovalMargin => _akkaResolver.DownRemovalMargin;
 
     /// <summary>None: <see cref="ClusteringExtension"/> starts the actor, once the store exists.</summary>
     public Props? DowningActorProps => null;

@@ -115,7 +115,7 @@ internal sealed class FormationActor(FormationSettings settings) : UntypedActor,
         Warn(failure);
         Timers.StartSingleTimer(nameof(Follow), new Follow(), RetryPause);
 
-        // Release 0.6.0 needed only single keys, and joined without these.
+        // A user that may not read these keys joins as Akka does.
         if (failure is EtcdException { Error: EtcdError.PermissionDenied })
         {
             StartSteps();

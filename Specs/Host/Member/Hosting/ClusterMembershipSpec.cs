@@ -1,5 +1,4 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Hosting.Downing;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
@@ -9,7 +8,6 @@ using Akka.Cluster.Hosting;
 using Akka.Coordination;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
-using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using AkkaCluster = Akka.Cluster.Cluster;
 
@@ -19,8 +17,6 @@ namespace ActorEtcd.Specs.Host.Member.Hosting;
 [Trait("Category", "Extended")]
 public sealed class ClusterMembershipSpec
 {
-    private const string ResolverLease = "test-akka-sbr";
-
     // In order, so that the first member is Akka's leader whenever it is up.
     private readonly int[] _ports = [.. Enumerable.Range(0, 3).Select(static _ => FreePorts.Next()).Order()];
 
@@ -50,42 +46,14 @@ public sealed class ClusterMembershipSpec
         await using var cluster = await StartAsync(
             includesRemoting: false, "stable-after = 10m", "akka.cluster.run-coordinated-shutdown-when-down = off");
         var (winner, loser) = (cluster.Members[0], cluster.Members[2]);
-        var lease = LeaseOf(winner, ResolverLease);
-        await Poll.UntilAsync("the lease", EtcdCluster.OperationTimeout, () => lease.Acquire());
+        var record = loser.Etcd.Downed!.OwnKey;
 
-        AkkaCluster.Get(winner.System).Down(AkkaCluster.Get(loser.System).SelfAddress);
+        await Poll.UntilAsync("the record", EtcdCluster.OperationTimeout, async () =>
+            await winner.Etcd.PutAsync(record, "") > 0);
 
-        await Poll.UntilAsync("the record", EtcdCluster.OperationTimeout, () => winner.Etcd.GetAsync(loser.Etcd.Downed!.OwnKey));
-        Assert.False(await lease.Release());
         var outcome = await Poll.UntilAsync<object>(
             "a decision", EtcdCluster.OperationTimeout, async () => await LeaseOf(loser, "free").Acquire());
         Assert.False((bool)outcome);
-    }
-
-    [Fact]
-    public async Task Resolver_keeps_its_lease_longer_after_downing_an_instance_that_ignores_the_records()
-    {
-        await using var cluster = await EtcdCluster.StartAsync(members: 1, configure: akka => akka
-            .WithRemoting("127.0.0.1", _ports[0])
-            .WithClustering()
-            .WithEtcdClustering(static options =>
-                (options.Lease.HeartbeatTimeout, options.Discovery.RegisterSelf) = (TimeSpan.FromHours(1), false)));
-        var (instance, time) = (cluster.Members[0], new FakeTimeProvider());
-        var downed = new DownedInstances(instance.System, time);
-        var lease = (EtcdLease)LeaseOf(instance, ResolverLease);
-        var reader = AkkaCluster.Get(instance.System).SelfUniqueAddress;
-        await Poll.UntilAsync("the lease", EtcdCluster.OperationTimeout, () => lease.Acquire());
-        await Poll.UntilAsync(
-            "the registration", EtcdCluster.OperationTimeout, () => instance.Etcd.GetAsync(downed.OwnReaderKey));
-
-        await downed.RecordAsync(new UniqueAddress(reader.Address, reader.Uid ^ 1));
-        time.Advance(TimeSpan.FromSeconds(39));
-        Assert.True(downed.StillNeeds(lease));
-        Assert.False(downed.StillNeeds((EtcdLease)LeaseOf(instance, "singleton")));
-
-        await downed.RecordAsync(reader);
-        time.Advance(TimeSpan.FromSeconds(10));
-        Assert.False(downed.StillNeeds(lease));
     }
 
     [Fact]
@@ -121,32 +89,6 @@ public sealed class ClusterMembershipSpec
     }
 
     [LongFact]
-    public async Task Resolver_without_space_waits_on_the_side_of_the_quorum_and_loses_on_the_other()
-    {
-        await using var cluster = await StartAsync(includesRemoting: false, "stable-after = 10m", """
-            akka.etcd.quota-bytes = 1MiB
-            akka.etcd.coordination.lease-operation-timeout = 15s
-            """);
-        var winner = await cluster.LeaderAsync();
-        var loser = cluster.Members.First(member => member != winner);
-        await Poll.UntilAsync("a full store", EtcdCluster.OperationTimeout, async () =>
-        {
-            await Record.ExceptionAsync(() => winner.Etcd.PutAsync($"fill/{Guid.NewGuid()}", new byte[100_000]));
-            return loser.Etcd.Health.Reason.StartsWith(EtcdHealth.OutOfSpace, StringComparison.Ordinal);
-        });
-        await Assert.ThrowsAnyAsync<LeaseException>(() => LeaseOf(winner, "singleton").Acquire());
-
-        var (winning, losing) = (LeaseOf(winner, ResolverLease).Acquire(), LeaseOf(loser, ResolverLease).Acquire());
-        cluster.Partition(loser);
-
-        await Assert.ThrowsAnyAsync<LeaseException>(() => losing.WaitAsync(EtcdCluster.OperationTimeout));
-        Assert.False(winning.IsCompleted);
-        await Poll.UntilAsync("the deletion", EtcdCluster.OperationTimeout, async () =>
-            await winner.Etcd.DeleteRangeAsync(EtcdRange.Prefix("fill/")) == 0);
-        Assert.True(await winning.WaitAsync(EtcdCluster.OperationTimeout));
-    }
-
-    [LongFact]
     public async Task Healthy_instances_survive_one_fault_after_another_while_akkas_leader_changes()
     {
         await using var cluster = await StartAsync(includesRemoting: true, "stable-after = 10s");
@@ -164,13 +106,6 @@ public sealed class ClusterMembershipSpec
 
             EtcdMember[] others = [.. cluster.Members.Except([victim])];
             await UntilClusterIsAsync(others);
-            if (fault == EtcdFault.Pause)
-            {
-                // The victim comes back when nothing but its record keeps it from winning too.
-                await Poll.UntilAsync("the release", EtcdCluster.OperationTimeout, async () =>
-                    await others[0].Etcd.GetAsync($"/akka/leases/{ResolverLease}") is null);
-            }
-
             cluster.Heal();
             await UntilAsync($"the end of {victim}", () => !victim.IsRunning);
             await victim.RestartAsync();

@@ -69,6 +69,21 @@ public sealed class EtcdClusteringSpec
     }
 
     [Fact]
+    public async Task Later_downing_provider_fails_the_start()
+    {
+        const string Provider = "akka.cluster.downing-provider-class";
+        using var data = new TempDir();
+        var builder = TestHosts.WithNode(data, static akka => akka
+            .WithRemoting("127.0.0.1", 0).WithClustering().WithEtcdClustering()
+            .AddHocon($"{Provider} = \"Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster\"", HoconAddMode.Prepend));
+
+        var failure = await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync());
+
+        Assert.Contains(Provider, failure.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(data.Path));
+    }
+
+    [Fact]
     public async Task Smaller_side_of_a_partition_survives_if_it_has_the_quorum()
     {
         await using var cluster = await EtcdCluster.StartAsync(new EtcdClusterOptions

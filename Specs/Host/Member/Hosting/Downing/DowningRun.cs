@@ -19,17 +19,12 @@ namespace ActorEtcd.Specs.Host.Member.Hosting.Downing;
 /// </summary>
 internal sealed class DowningRun : IAsyncDisposable
 {
-    /// <summary>With this, an instance registers and decides as in release 0.6.0.</summary>
-    public const string AkkaResolver
-        = "akka.cluster.downing-provider-class = \"Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster\"";
-
     private const string Times = "akka.cluster.split-brain-resolver.stable-after = 10s";
 
     private static readonly string[] Entities = ["1", "2", "3", "4", "5", "6"];
 
     private readonly ConcurrentDictionary<string, int> _copies = [];
     private readonly ConcurrentQueue<string> _duplicates = [];
-    private readonly HashSet<EtcdMember> _former = [];
     private Dictionary<char, EtcdMember> _roles = [];
 
     public EtcdCluster Cluster { get; private set; } = null!;
@@ -38,7 +33,7 @@ internal sealed class DowningRun : IAsyncDisposable
 
     public string Running => string.Concat(_roles.Where(static one => one.Value.IsRunning).Select(static x => x.Key));
 
-    /// <param name="ages">The instances, oldest first. Those in lower case use Akka's resolver.</param>
+    /// <param name="ages">The instances, oldest first.</param>
     public async Task StartAsync(string ages)
     {
         Cluster = await EtcdCluster.StartAsync(new EtcdClusterOptions
@@ -50,20 +45,9 @@ internal sealed class DowningRun : IAsyncDisposable
         var leader = await Cluster.LeaderAsync();
         EtcdMember[] instances = [leader, .. Cluster.Instances.Except([leader])];
         _roles = "LABXY".Zip(instances).ToDictionary();
-        foreach (var former in ages.Where(char.IsLower).Select(role => this[char.ToUpperInvariant(role)]))
+        foreach (var role in ages)
         {
-            _former.Add(former);
-            await former.StopAsync();
-            await former.RestartAsync();
-        }
-
-        // A restart may have moved the leadership.
-        leader = await Cluster.LeaderAsync();
-        var other = _roles.Single(one => one.Value == leader).Key;
-        (_roles['L'], _roles[other]) = (leader, _roles['L']);
-        foreach (var role in ages.ToUpperInvariant())
-        {
-            Join(role, char.ToUpperInvariant(ages[0]));
+            Join(role, ages[0]);
             await UntilAsync($"{role} to be up", () => NodeOf(role).SelfMember.Status == MemberStatus.Up);
         }
 
@@ -104,11 +88,11 @@ internal sealed class DowningRun : IAsyncDisposable
 
     private AkkaCluster NodeOf(char role) => AkkaCluster.Get(this[role].System);
 
-    private void Configure(AkkaConfigurationBuilder akka, EtcdMember instance) => akka
+    private void Configure(AkkaConfigurationBuilder akka, EtcdMember _) => akka
         .WithRemoting("127.0.0.1", 0)
         .WithClustering()
         .WithEtcdClustering(static options => options.Discovery.RegisterSelf = false)
-        .AddHocon(_former.Contains(instance) ? $"{Times}\n{AkkaResolver}" : Times, HoconAddMode.Prepend)
+        .AddHocon(Times, HoconAddMode.Prepend)
         .WithSingleton<Unique>("singleton", PropsOf("singleton"))
         .WithShardRegion<ShardRegion>(
             "entities",

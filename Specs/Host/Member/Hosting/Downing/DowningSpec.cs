@@ -64,13 +64,6 @@ public sealed class DowningSpec(ITestOutputHelper output)
         ("XLAB", "XL XA XB", "LAB", null),
         ("XYLAB", "XY", "LABX", null));
 
-    /// <summary>In the last case, X and A lose together, and X has always relied on a leader to down it.</summary>
-    [LongFact]
-    public Task Partition_beside_an_instance_of_the_former_release_leaves_one_copy_of_each_actor() => RunAllAsync(
-        ("xLAB", "XL XA XB", "LAB", null),
-        ("ALBx", "AL AB AX", "LBX", null),
-        ("xLAB", "XL XB AL AB", "LB", null));
-
     [LongFact]
     public async Task Partitioned_pair_with_an_arbiter_keeps_the_member_that_serves()
     {

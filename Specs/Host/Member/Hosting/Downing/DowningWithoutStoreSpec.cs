@@ -11,8 +11,8 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace ActorEtcd.Specs.Host.Member.Hosting.Downing;
 
 /// <summary>
-/// A client S has lost the store, but not the Akka cluster. The only voter V then joins, as does F of the former
-/// release, and the client C crashes. Only S ever decides.
+/// A client S has lost the store, but not the Akka cluster. The only voter V then joins, as does the outsider F,
+/// and the client C crashes. Only S ever decides.
 /// </summary>
 [Trait("Category", "Extended")]
 public sealed class DowningWithoutStoreSpec
@@ -20,16 +20,16 @@ public sealed class DowningWithoutStoreSpec
     private const string Roles = "VSCF";
 
     [Fact]
-    public Task Leader_downs_itself_and_the_former_release_but_not_the_voter() => RunAsync("SVCF", downed: "SF");
+    public Task Leader_downs_itself_and_an_outsider_but_not_the_voter() => RunAsync("SVCF", downed: "SF");
 
     [LongFact]
-    public Task Leader_among_its_own_release_downs_only_itself() => RunAsync("SVC", downed: "S");
+    public Task Leader_without_an_outsider_downs_only_itself() => RunAsync("SVC", downed: "S");
 
     [LongFact]
     public Task Instance_that_does_not_lead_downs_only_itself() => RunAsync("VSCF", downed: "S");
 
     [LongFact]
-    public Task Leader_of_the_former_release_is_downed_before_it_can_wait_anew() => RunAsync("FVSC", downed: "SF");
+    public Task Outsider_that_leads_is_downed_before_it_can_wait_anew() => RunAsync("FVSC", downed: "SF");
 
     /// <param name="order">The instances by their addresses, so that the first is Akka's leader.</param>
     private static async Task RunAsync(string order, string downed)
@@ -67,9 +67,10 @@ public sealed class DowningWithoutStoreSpec
     private static void Configure(AkkaConfigurationBuilder akka, char role, int port)
     {
         var times = $"akka.cluster.split-brain-resolver.stable-after = {(role == 'S' ? "6s" : "10m")}";
-        akka.WithRemoting("127.0.0.1", port)
-            .WithClustering()
-            .WithEtcdClustering(static options => options.Discovery.RegisterSelf = false)
-            .AddHocon(role == 'F' ? $"{times}\n{DowningRun.AkkaResolver}" : times, HoconAddMode.Prepend);
+        akka.WithRemoting("127.0.0.1", port).WithClustering().AddHocon(times, HoconAddMode.Prepend);
+        if (role != 'F')
+        {
+            akka.WithEtcdClustering(static options => options.Discovery.RegisterSelf = false);
+        }
     }
 }
