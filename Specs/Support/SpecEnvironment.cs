@@ -51,7 +51,7 @@ public static class SpecEnvironment
     /// <summary>ACTOR_ETCD_BINARY names an actor-etcd executable to run instead of the one beside the specs.</summary>
     public static string? ActorEtcdBinary => Environment.GetEnvironmentVariable("ACTOR_ETCD_BINARY");
 
-    /// <summary>ACTOR_ETCD_OLD_BINARY names the executable of release 0.1.0, so that the upgrade specs need not build it.</summary>
+    /// <summary>ACTOR_ETCD_OLD_BINARY names the executable of the previous release, so that the upgrade specs need not build it.</summary>
     public static string? OldBinary => Environment.GetEnvironmentVariable("ACTOR_ETCD_OLD_BINARY");
 
     /// <summary>ACTOR_ETCD_SPECS_ETCD names the etcd to compare with, in place of Debian's.</summary>

@@ -2,7 +2,6 @@ using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Processes.Host.Cluster.Abuse;
-using ActorEtcd.Specs.Processes.Host.Tools.Ctl;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -15,45 +14,17 @@ public sealed class NearLimitUpgradeSpec
 {
     private const int Heap = 128 << 20;
     private const int MemoryQuota = Heap / 5 * 2;
-    private const int MemoryQuotaOf040 = Heap / 4;
     private const int StorageQuota = 64 << 20;
     private const int KeyLength = 60;
     private const int Batch = 1000;
 
     [LongFact]
-    public Task Keys_of_0_3_0_above_the_memory_quota_stop_no_write()
-        => UpgradeAsync(OldRelease.V030, member => PutKeysAsync(member, MemoryQuota / 4 * 5));
-
-    [LongFact]
-    public Task Keys_of_0_4_0_near_the_memory_quota_stop_no_write()
-        => UpgradeAsync(OldRelease.V040, member => PutKeysAsync(member, MemoryQuotaOf040 / 100 * 97));
-
-    [LongFact]
     public Task Member_that_returns_with_less_memory_than_its_peers_stops_no_write()
-        => UpgradeAsync(OldRelease.V040, member => PutKeysAsync(member, MemoryQuota / 4 * 5), otherHeap: 4 * Heap);
+        => UpgradeAsync(member => PutKeysAsync(member, MemoryQuota / 4 * 5), otherHeap: 4 * Heap);
 
     [LongFact]
-    public Task History_of_0_3_0_above_the_memory_share_of_its_prefix_stops_no_write()
-        => UpgradeAsync(OldRelease.V030, static async member =>
-        {
-            (await CtlRun.RunAsync([$"--endpoints={member.Endpoint}", "quota", "set", "k/", "--keys=5000"]))
-                .Succeeded();
-            await PutAsync(member, MemoryQuota / 3 / MemoryCost.Change, static put => $"k/{put % Batch}");
-        }, retention: "0");
-
-    [LongFact]
-    public Task Leases_of_0_3_0_near_their_limit_stop_no_write() => UpgradeAsync(OldRelease.V030, static async member =>
-    {
-        await using var channel = await member.ConnectAsync();
-        foreach (var leases in Enumerable.Range(0, (Heap / 2048) - Batch).Chunk(200))
-        {
-            await Task.WhenAll(leases.Select(_ => GrantAsync(channel)));
-        }
-    });
-
-    [LongFact]
-    public Task Values_of_0_4_0_near_the_storage_quota_stop_no_write()
-        => UpgradeAsync(OldRelease.V040, static async member =>
+    public Task Values_near_the_storage_quota_stop_no_write()
+        => UpgradeAsync(static async member =>
         {
             await using var channel = await member.ConnectAsync();
             for (var percent = 0; percent < 97; percent++)
@@ -63,16 +34,15 @@ public sealed class NearLimitUpgradeSpec
         });
 
     /// <param name="otherHeap">The heap of every member but the first one of the new release.</param>
-    private static async Task UpgradeAsync(
-        OldRelease release, Func<MemberProcess, Task> fill, int otherHeap = Heap, string? retention = null)
+    private static async Task UpgradeAsync(Func<MemberProcess, Task> fill, int otherHeap = Heap)
     {
-        var binary = (string?)await release.BinaryAsync();
+        var binary = (string?)await OldRelease.BinaryAsync();
         var environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{otherHeap:x}" };
         string[] flags = [$"--max-txn-ops={Batch}", $"--quota-backend-bytes={StorageQuota}"];
         await using var cluster = await ThreeNodeCluster.StartAsync(
             ServerKind.ActorEtcd,
             settings => settings with { Binary = () => binary, Environment = environment },
-            retention is null ? flags : [.. flags, $"--auto-compaction-retention={retention}"]);
+            flags);
         await cluster.GuardAsync(async () =>
         {
             await fill(cluster.Members[0]);

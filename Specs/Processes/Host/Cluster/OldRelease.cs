@@ -4,30 +4,17 @@ using Xunit;
 
 namespace ActorEtcd.Specs.Processes.Host.Cluster;
 
-/// <summary>The executable of an earlier release, built once from the git history into <c>.cache</c>.</summary>
-internal sealed class OldRelease
+/// <summary>The executable of the previous release, built once from the git history into <c>.cache</c>.</summary>
+internal static class OldRelease
 {
-    private readonly Lazy<Task<string>> _binary;
+    public const string Version = "0.8.0";
 
-    private OldRelease(string commit, string? given = null) => _binary = new(() => given is null ? BuildAsync(commit) : Task.FromResult(given));
+    private const string Commit = "484b87ef";
 
-    public static OldRelease V010 { get; } = new("41b8a4b", SpecEnvironment.OldBinary);
+    private static readonly Lazy<Task<string>> Binary
+        = new(static () => SpecEnvironment.OldBinary is { } given ? Task.FromResult(given) : BuildAsync(Commit));
 
-    public static OldRelease V020 { get; } = new("d6271dc6");
-
-    public static OldRelease V030 { get; } = new("f1109f5a");
-
-    public static OldRelease V040 { get; } = new("c3939d79");
-
-    public static OldRelease V050 { get; } = new("5bf5c14f");
-
-    public static OldRelease V060 { get; } = new("1ae251df");
-
-    public static OldRelease V070 { get; } = new("63c9e0e3");
-
-    public static OldRelease V080 { get; } = new("484b87ef");
-
-    public Task<string> BinaryAsync() => _binary.Value;
+    public static Task<string> BinaryAsync() => Binary.Value;
 
     private static async Task<string> BuildAsync(string commit)
     {
@@ -60,6 +47,6 @@ internal sealed class OldRelease
         await process.WaitForExitAsync();
         Assert.True(
             process.ExitCode == 0,
-            $"cannot build an earlier release; fetch the full git history. {program}: {string.Concat(output)}");
+            $"cannot build the previous release; fetch the full git history. {program}: {string.Concat(output)}");
     }
 }

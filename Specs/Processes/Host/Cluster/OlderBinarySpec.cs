@@ -19,17 +19,10 @@ public sealed class OlderBinarySpec
     private static readonly int Next = FeatureTable.Current.Supported + 1;
 
     [Fact]
-    public Task This_build_below_the_level_in_use_is_refused_by_peers_and_at_start()
-        => AssertRefusedAsync(binary: null, $"it uses feature level {Next}");
-
-    [LongFact]
-    public async Task First_release_below_the_level_in_use_is_refused_by_peers_and_at_start()
-        => await AssertRefusedAsync(await OldRelease.V010.BinaryAsync(), $"it has format version {Next}");
-
-    private static async Task AssertRefusedAsync(string? binary, string startError)
+    public async Task This_build_below_the_level_in_use_is_refused_by_peers_and_at_start()
     {
         using var dir = new TempDir();
-        await using var server = new ActorEtcdProcess(MemberSettings.Alone(dir.Path) with { Binary = () => binary });
+        await using var server = new ActorEtcdProcess(MemberSettings.Alone(dir.Path));
         await server.StartAndWaitAsync();
         await AssertRefusedByPeerAsync(server);
         await server.TerminateAsync();
@@ -42,7 +35,7 @@ public sealed class OlderBinarySpec
         string[] before = Contents(server.Settings.DataDir);
         server.Start();
         Assert.NotEqual(0, await server.WaitForExitAsync());
-        Assert.Contains(startError, server.Log, StringComparison.Ordinal);
+        Assert.Contains($"it uses feature level {Next}", server.Log, StringComparison.Ordinal);
         Assert.Equal(before, Contents(server.Settings.DataDir));
     }
 

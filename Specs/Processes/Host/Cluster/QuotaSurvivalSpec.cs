@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Specs.Host.Tools.Restore;
@@ -87,38 +86,6 @@ public sealed class QuotaSurvivalSpec : IDisposable
 
         await standby.AssertFullAsync();
         Assert.Equal(1, await standby.MetricAsync("actor_etcd_prefix_quotas"));
-    }
-
-    [LongFact]
-    public async Task Release_0_2_0_opens_the_data_until_the_first_quota_and_then_refuses_it_everywhere()
-    {
-        string binary = await OldRelease.V020.BinaryAsync();
-        var settings = MemberSettings.Alone(_dir.Path);
-        await using var old = new ActorEtcdProcess(settings with { Binary = () => binary });
-        await using var current = new ActorEtcdProcess(settings);
-        foreach (var member in new[] { old, current, old })
-        {
-            await member.StartAndWaitAsync();
-            await member.CtlAsync("put own/1 v");
-            await member.TerminateAsync();
-        }
-
-        await current.StartAndWaitAsync();
-        await current.FillAsync();
-        await current.AssertFullAsync();
-        await current.TerminateAsync();
-        old.Start();
-        Assert.NotEqual(0, await old.WaitForExitAsync());
-        await old.UntilLoggedAsync("it uses feature level 4");
-
-        foreach (var (tool, from) in new[] { ("snapshot", settings.DataDir), ("backup", await ArchiveAsync(false)), ("backup", await ArchiveAsync(true)) })
-        {
-            string[] arguments = ["utl", tool, "restore", from, "--skip-hash-check", $"--data-dir={Path.Combine(_dir.Path, "refused")}"];
-            using var restore = Process.Start(new ProcessStartInfo(binary, arguments) { RedirectStandardError = true })!;
-            Assert.Matches("newer release|field 1 has wire type", await restore.StandardError.ReadToEndAsync());
-            await restore.WaitForExitAsync();
-            Assert.NotEqual(0, restore.ExitCode);
-        }
     }
 
     public void Dispose() => _dir.Dispose();

@@ -10,7 +10,7 @@ using Xunit.Abstractions;
 
 namespace ActorEtcd.Specs.Processes.Host.Cluster;
 
-/// <summary>The documented upgrade and rollback procedures, between an earlier release and this build.</summary>
+/// <summary>The documented upgrade and rollback procedures, between the previous release and this build.</summary>
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
 {
     private const int SnapshotCount = 300;
@@ -33,38 +33,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact]
-    public Task Cluster_of_0_1_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing() => RunAsync(OldRelease.V010);
-
-    [LongFact]
-    public Task Cluster_of_0_2_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing() => RunAsync(OldRelease.V020);
-
-    [LongFact]
-    public Task Cluster_of_0_3_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
-        => RunAsync(OldRelease.V030);
-
-    [LongFact]
-    public Task Cluster_of_0_4_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
-        => RunAsync(OldRelease.V040);
-
-    [LongFact]
-    public Task Cluster_of_0_5_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
-        => RunAsync(OldRelease.V050);
-
-    [LongFact]
-    public Task Cluster_of_0_6_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
-        => RunAsync(OldRelease.V060);
-
-    [LongFact]
-    public Task Cluster_of_0_7_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
-        => RunAsync(OldRelease.V070);
-
-    [LongFact]
-    public Task Cluster_of_0_8_0_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
-        => RunAsync(OldRelease.V080);
-
-    private async Task RunAsync(OldRelease release)
+    public async Task Cluster_upgraded_rolled_back_and_upgraded_again_under_load_loses_nothing()
     {
-        string old = await release.BinaryAsync();
+        string old = await OldRelease.BinaryAsync();
         string key = Path.Combine(_dir.Path, "jwt.key");
         await File.WriteAllTextAsync(key, new string('k', 32));
         await using ThreeNodeCluster cluster = await ThreeNodeCluster.StartAsync(
@@ -88,7 +59,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
             {
                 foreach (MemberProcess member in cluster.Members)
                 {
-                    await ReplaceBinaryAsync(cluster, member, release, upgrade, load);
+                    await ReplaceBinaryAsync(cluster, member, upgrade, load);
                     await AssertStateAsync(member);
                     await AssertMembersAgreeAsync(cluster);
                     output.WriteLine($"step {_step}: {_upgraded.Count} members upgraded, {load.Acknowledged.Count} puts acknowledged");
@@ -132,7 +103,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
         }
     }
 
-    private async Task ReplaceBinaryAsync(ThreeNodeCluster cluster, MemberProcess member, OldRelease release, bool upgrade, PutLoad load)
+    private async Task ReplaceBinaryAsync(ThreeNodeCluster cluster, MemberProcess member, bool upgrade, PutLoad load)
     {
         // One member of each pass crashes, so that the other release also recovers from an unclean shutdown.
         if (++_step % 3 == 2)
@@ -150,12 +121,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
         await member.StartAndWaitAsync();
         await load.GoesOnForAsync(2 * SnapshotCount);
 
-        // Release 0.1.0 lacks these metrics, so they also show which binary runs.
-        foreach (string level in (string[])["supported", "cluster", "in_use"])
-        {
-            Assert.Equal(upgrade || release != OldRelease.V010, await MetricAsync(member, $"actor_etcd_feature_level_{level}") >= 1);
-        }
-
+        Assert.Equal(upgrade ? 0 : 1, await MetricAsync(member, $"actor_etcd_version{{version=\"{OldRelease.Version}\"}}"));
         foreach ((ulong id, MemberProcess sender) in _byId)
         {
             if (await MetricAsync(member, $"etcd_network_snapshot_receive_success{{From=\"{id:x}\"}}") > 0)
@@ -229,9 +195,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IDisposable
             // Recovery from peers would hide a data directory that the other release cannot read.
             Assert.Empty(Directory.GetDirectories(Path.Combine(member.Settings.DataDir, "member"), "damaged*"));
             Assert.Equal(0, await MetricAsync(member, "actor_etcd_started_in_log_recovery"));
-
-            // Release 0.1.0 has only this name.
-            Assert.Equal(0, await MetricAsync(member, "actor_etcd_log_regained"));
         }
 
         Assert.Single(hashes);

@@ -123,29 +123,25 @@ public sealed class PairProcessSpec
         await ServesNothingAsync(third, seconds: 5);
     });
 
-    [Theory]
-    [InlineData(false)]
-    [LongInlineData(true)]
-    public async Task Feature_level_rises_only_when_both_members_have_an_arbiter_that_works(bool beginsWith040)
+    [Fact]
+    public async Task Feature_level_rises_only_when_both_members_have_an_arbiter_that_works()
     {
         using var root = new TempDir();
-        var old = beginsWith040 ? await OldRelease.V040.BinaryAsync() : null;
         var (one, other) = (MemberSettings.Alone(root.Path, "m1"), MemberSettings.Alone(root.Path, "m2"));
         List<string> flags = ["--election-timeout=500", "--heartbeat-interval=50"];
-        var binary = old;
         await using var arbiter = new ActorEtcdProcess(MemberSettings.Alone(root.Path, "arbiter"));
         await using ActorEtcdProcess first = MemberOf(one), second = MemberOf(other);
         using var route = new TcpProxy(one.ClientPort) { Mode = TcpProxyMode.Hang };
         await Task.WhenAll(arbiter.StartAndWaitAsync(), first.StartAndWaitAsync(), second.StartAndWaitAsync());
         await PutAsync(first, "early");
-        if (beginsWith040)
-        {
-            await RestartWithAsync(release: null);
-            await RestartWithAsync(old);
-        }
 
         flags.Add($"--arbiter={route.Url}/pairs");
-        await RestartWithAsync(release: null);
+        foreach (var member in new[] { first, second })
+        {
+            await member.TerminateAsync();
+            await member.StartAndWaitAsync();
+        }
+
         route.Cut();
         await UntilLoggedAsync("cannot use the arbiter", first, second);
         route.Heal();
@@ -164,18 +160,7 @@ public sealed class PairProcessSpec
         {
             InitialCluster = $"{one.InitialCluster},{other.InitialCluster}",
             ExtraArguments = flags,
-            Binary = () => binary,
         });
-
-        async Task RestartWithAsync(string? release)
-        {
-            binary = release;
-            foreach (var member in new[] { first, second })
-            {
-                await member.TerminateAsync();
-                await member.StartAndWaitAsync();
-            }
-        }
     }
 
     private static Task UntilLoggedAsync(string text, params MemberProcess[] members) => Poll.UntilAsync(

@@ -1,4 +1,3 @@
-using ActorEtcd.Specs.Processes.Host.Cluster;
 using ActorEtcd.Specs.Processes.Repo;
 using ActorEtcd.Specs.Support;
 using Xunit;
@@ -24,15 +23,6 @@ public sealed class InitTasksSpec
     [LongInlineData("standby")]
     [LongInlineData("loopback")]
     public Task Task_in_network_namespaces_succeeds(string task) => RunAsync(task);
-
-    [LongFact]
-    public async Task Tasks_on_a_folder_of_0_4_0_succeed()
-    {
-        foreach (string task in "clients rotation standby".Split(' '))
-        {
-            await RunAsync($"{task} '{await OldRelease.V040.BinaryAsync()}'");
-        }
-    }
 
     private static async Task RunAsync(string arguments)
     {

@@ -1,10 +1,9 @@
 #!/bin/bash
 # Does a task of init with the commands that it prints. Each host has a network namespace, and only an IPv6 address.
-# Usage, in a directory that has the programs in bin: tasks.sh TASK [PROGRAM that writes the first folder]
+# Usage, in a directory that has the programs in bin: tasks.sh TASK
 set -Eeuo pipefail
 (($$ == 1)) || exec unshare -rnmp --kill-child --mount-proc "$0" "$@"
 stand_ins=$(cd "$(dirname "$0")/../../../../Repo/Runbooks/host" && pwd)
-first=${2:-actor-etcd}
 PATH=$PWD/bin:$stand_ins:$PATH:/usr/sbin
 mkdir work && mount -t tmpfs tmpfs work && cd work
 export HOSTS=$PWD/hosts HOSTS_HAVE_ADDRESSES=1 no_proxy='*'
@@ -76,8 +75,8 @@ log_in() {
 json_put() { https "$1" "$2:2379/v3/kv/put" -d '{"key":"L3dlYi9r"}' -H "Authorization: $3" | grep '"revision"'; }
 
 three=(db1.test db_2 '[fd00::3]')
-deploy() { "$first" init "$@" --out cluster > printed; follow 1 2 3; }
-deploy_three() { deploy --member "m1=${1:-DB1.Test.}" --member m2=db_2 --member 'mü=[FD00:0::0003]'; }
+deploy() { actor-etcd init "$@" --out cluster > printed; follow 1 2 3; }
+deploy_three() { deploy --member m1=DB1.Test. --member m2=db_2 --member 'mü=[FD00:0::0003]'; }
 add_web() { init client web --password-login; follow 0; }
 
 clients() {
@@ -237,7 +236,7 @@ await_writes() { await_lines writes 4; await_lines rounds 2; }
 hand_out() { cp -r cluster/clients/web "$1"; cp -r cluster/admin "$1"; ln -s "$1" link; mv -T link application; }
 
 rotation() {
-  if [ "$first" = actor-etcd ]; then deploy_three; else deploy_three db1.test; fi
+  deploy_three
   add_web
   cp -r cluster/admin laptop
   cp -r cluster/m2 stolen
