@@ -24,9 +24,7 @@ internal static class MemoryCost
     /// </summary>
     public const int CopiedChange = 24;
 
-    /// <summary>
-    /// A key while its delete is applied: the tombstone, the result, and the index that a peer of release 0.5.0 copies.
-    /// </summary>
+    /// <summary>A key while its delete is applied: the tombstone, the result, and a margin for the index.</summary>
     public const int Deletion = 160;
 
     /// <summary>A lease, with its timer on the leader.</summary>

@@ -29,7 +29,7 @@ internal sealed class MemoryQuota(long configuredBytes, ViewSource views, Replic
     /// <summary>The latest <see cref="ExtendedBytes"/> of an earlier launch; 0 if there was none.</summary>
     public long EarlierBytes { get; init; }
 
-    /// <summary>The enforced quota as it is saved: without the copies, which release 0.5.0 does not count.</summary>
+    /// <summary>The enforced quota as it is saved: without the copies.</summary>
     public long ExtendedBytes => EnforcedBytes - CopyBytes;
 
     /// <summary>What one large delete may take.</summary>

@@ -360,7 +360,7 @@ internal sealed class Applier : ILeaseSet
             var lease = _leases.Find(id);
             var isReused = request.KnownIndex > 0 && lease?.GrantIndex > request.KnownIndex && lease.GrantIndex < index;
 
-            // The whole TTL shortens nothing, and still makes a renewal clear what other releases have recorded.
+            // The whole TTL shortens nothing.
             var remaining = isReused && proposed > 0 ? lease!.TtlSeconds : proposed;
             _leases.Checkpoint(id, remaining);
             _leaseChanges.Add(new LeaseChange.Checkpointed(id, remaining));

@@ -12,11 +12,11 @@ internal sealed record LeaseRecord(LeaseId Id, long TtlSeconds, long RemainingTt
     internal bool IsFrozen { get; init; }
 
     /// <summary>
-    /// The user whose share the lease counts towards; empty if unknown. Earlier releases drop it, so members may
+    /// The user whose share the lease counts towards; empty if unknown. Old checkpoints lack it, so members may
     /// differ, and it must decide no log entry and enter no hash.
     /// </summary>
     internal string User { get; init; } = string.Empty;
 
-    /// <summary>The log index of the grant; 0 if unknown. Earlier releases drop it, so it must enter no hash.</summary>
+    /// <summary>The log index of the grant; 0 if unknown. Old checkpoints lack it, so it must enter no hash.</summary>
     internal long GrantIndex { get; init; }
 }

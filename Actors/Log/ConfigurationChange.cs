@@ -11,7 +11,7 @@ internal sealed record ConfigurationChange(ConfigurationChangeKind Kind, MemberI
 
     /// <summary>
     /// The <see cref="Fingerprint"/> of the voters that the change was checked against; 0 if it was not checked. A leader with other
-    /// voters refuses it. Applying an entry ignores it, as earlier releases do.
+    /// voters refuses it. Applying an entry ignores it.
     /// </summary>
     public ulong CheckedVoters { get; init; }
 

@@ -19,7 +19,7 @@ internal sealed record TermHistory(ImmutableArray<TermStart> Starts)
     /// <summary>The history of a log of which only this entry is known.</summary>
     public static TermHistory From(long index, long term) => new([new TermStart(index, term)]);
 
-    /// <summary>The data of a leader's no-op, which releases before 0.3.0 store and ignore.</summary>
+    /// <summary>The data of a leader's no-op.</summary>
     public static byte[] Encode(uint nonce)
     {
         var bytes = new byte[sizeof(uint)];

@@ -4,7 +4,7 @@ using ActorEtcd.Log;
 namespace ActorEtcd.Members;
 
 /// <summary>
-/// Whether a recovered cluster replaces its source or copies it, which only the recovery can know. Release 0.5.0 drops
+/// Whether a recovered cluster replaces its source or copies it, which only the recovery can know. Old checkpoints lack
 /// it, so no hash includes it and apply never reads it. Property names are part of the backup's format.
 /// </summary>
 /// <param name="Revision">The last one of the source.</param>

@@ -5,7 +5,7 @@ namespace ActorEtcd.Persistence.DataDir;
 /// <summary>Which member a data directory belongs to, and what the directory must contain.</summary>
 internal sealed record DataDirMetadata(ulong ClusterId, ulong MemberId, string Name)
 {
-    /// <summary>The feature level in use. It is stored as the format version, which release 0.1.0 already checks.</summary>
+    /// <summary>The feature level in use. It is stored as the format version.</summary>
     public int FeatureLevel { get; init; } = FeatureTable.BaseLevel;
 
     /// <summary>Random, and new whenever the directory starts empty or is restored, so that peers can tell. 0 if release 0.1.0 made it.</summary>

@@ -26,7 +26,7 @@ internal sealed class ImportPaths(string dataDirectory, string? walDirectory)
 
     public string ConversionMarker => Path.Combine(Member, "conversion-in-progress");
 
-    /// <summary>With this extension, etcd and release 0.1.0 also refuse to bootstrap an empty member on a partial import.</summary>
+    /// <summary>With this extension, etcd also refuses to bootstrap an empty member on a partial import.</summary>
     public string WalMarker => Path.Combine(Wal, "import-in-progress" + WalSegment.Extension);
 
     /// <summary>Where etcd's member directory is kept after a conversion.</summary>

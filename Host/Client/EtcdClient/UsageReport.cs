@@ -13,7 +13,7 @@ internal sealed record UsageReport(ByteString Prefix, IReadOnlyList<UsageRespons
 {
     public const string Service = "actoretcdpb.Usage";
     public const string MethodName = "Top";
-    public const string Unsupported = "this server does not report usage; it needs ActorEtcd 0.2.0 or later, not etcd";
+    public const string Unsupported = "this server does not report usage; it needs ActorEtcd, not etcd";
 
     public static GrpcMethod<UsageRequest, UsageResponse> Method => GrpcMethod.Protobuf<UsageRequest, UsageResponse>(Service, MethodName);
 

@@ -4,7 +4,7 @@ namespace ActorEtcd.Host.Member.Lifecycle;
 
 /// <summary>
 /// The empty database that etcd creates when it is started on one of our directories by mistake. It must not keep its name: backup
-/// scripts would copy it, and release 0.1.0 would try to convert it.
+/// scripts would copy it.
 /// </summary>
 internal static class EtcdLeftover
 {

@@ -21,7 +21,7 @@ internal sealed partial class StandbyFollower
         await _node.SubmitAsync(new StandbyRequest.Quotas(attempt, quotas), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <returns>Null if the source does not say: it is etcd or an earlier release, or a proxy refuses the call.</returns>
+    /// <returns>Null if the source does not say: it is etcd, or a proxy refuses the call.</returns>
     private static async Task<ImmutableArray<PrefixQuota>?> ListQuotasAsync(SourceMember source)
     {
         try

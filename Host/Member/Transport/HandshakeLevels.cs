@@ -13,7 +13,7 @@ internal readonly record struct HandshakeLevels(int Supported, int InUse)
 
     public static string OwnRelease { get; } = typeof(HandshakeLevels).Assembly.GetName().Version!.ToString(3);
 
-    /// <summary>Only a level tells the release of a peer that is too old, because those send no other.</summary>
+    /// <summary>A peer that is too old sends no release, so its level must tell.</summary>
     private string OldRelease => Supported switch
     {
         1 => "0.1.0",

@@ -7,7 +7,7 @@ namespace ActorEtcd.Host.Tools.Recovery;
 
 internal enum Purpose
 {
-    /// <summary>As in release 0.5.0, the new cluster keeps all settings and claims nothing about the old one.</summary>
+    /// <summary>The new cluster keeps all settings and claims nothing about the old one.</summary>
     Undeclared,
     Replacement,
     Copy,
@@ -44,7 +44,7 @@ internal static class PurposeChoice
                 case "COPY":
                     return Purpose.Copy;
 
-                // A script for release 0.5.0 answers only the confirmation, or pipes in the output of "yes".
+                // A script may answer only the confirmation, or pipe in the output of "yes".
                 case null or "YES" or "Y" when !isPerson:
                     return Purpose.Undeclared;
                 case not null when isPerson:

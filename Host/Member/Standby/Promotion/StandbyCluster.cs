@@ -21,7 +21,7 @@ internal sealed class StandbyCluster(IStandbyNode node, StandbyFollower follower
 
     public bool IsAuthEnabled => node.Auth.IsEnabled;
 
-    // The note's first line is the drained revision, or 0 and the recorded attempts, which release 0.2.0 reads as no drain. URLs follow.
+    // The note's first line is the drained revision, or 0 and the recorded attempts. URLs follow.
     public static PromotionState StateOf(StandbyState? state)
     {
         string[] lines = (state?.Note ?? string.Empty).Split('\n');

@@ -16,7 +16,7 @@ internal static class BoundTokens
 {
     private const char Separator = '~';
 
-    /// <summary>Appends the user's name and a MAC. Earlier releases take them for part of the random prefix.</summary>
+    /// <summary>Appends the user's name and a MAC.</summary>
     public static string Bind(string prefix, AuthUser user, ClientKey key)
     {
         var signed = $"{prefix}{Separator}{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(user.Name))}{Separator}";

@@ -27,7 +27,7 @@ export default async function render(content, where, signal) {
 }
 
 function explain(failure) {
-  const why = failure.code === unimplemented ? 'This cluster does not report usage. It needs ActorEtcd 0.2.0 or later.'
+  const why = failure.code === unimplemented ? 'This cluster does not report usage. It needs ActorEtcd.'
     : failure.isDenied ? 'Usage shows all keys and clients. Sign in as a user with the root role.' : null;
   return why ? h('div.empty', null, h('p', null, why)) : fault(failure);
 }

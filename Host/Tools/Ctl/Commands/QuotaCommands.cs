@@ -122,7 +122,7 @@ internal static class QuotaCommands
 
     private static string? Explain(ClientRpcException failure) => failure.Code switch
     {
-        StatusCode.Unimplemented => "this server has no quotas by prefix; give the endpoints of members of ActorEtcd 0.3.0 or later",
+        StatusCode.Unimplemented => "this server has no quotas by prefix; give the endpoints of members of ActorEtcd",
         StatusCode.InvalidArgument or StatusCode.NotFound => failure.Detail,
         _ => null,
     };

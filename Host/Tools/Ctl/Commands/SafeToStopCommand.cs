@@ -78,8 +78,8 @@ internal static class SafeToStopCommand
         return failures.Count > 0 && failures.TrueForAll(static failure => failure.EndsWith(NotServed, StringComparison.Ordinal))
             ? throw new CtlException(
                 CtlExit.Error,
-                $"{NotServed} at these endpoints. Give the HTTP client URL of a member that runs ActorEtcd 0.2.0 or later; "
-                + "with etcd or 0.1.0, use 'etcdctl endpoint health --cluster'")
+                $"{NotServed} at these endpoints. Give the HTTP client URL of a member that runs ActorEtcd; "
+                + "with etcd, use 'etcdctl endpoint health --cluster'")
             : (best, string.Join("; ", failures));
     }
 

@@ -30,7 +30,7 @@ internal static class StandbyDetachCommand
         }
         catch (ClientRpcException failure) when (failure.Code == StatusCode.Unimplemented)
         {
-            throw new CtlException(CtlExit.Error, "this server cannot detach; give the endpoints of a standby that runs release 0.3.0 or later");
+            throw new CtlException(CtlExit.Error, "this server cannot detach; give the endpoints of a standby of ActorEtcd");
         }
         catch (ClientRpcException failure) when (StandbyStatusCommand.Explain(failure.Code, failure.Detail) is { } explained)
         {

@@ -11,7 +11,7 @@ namespace ActorEtcd.Host.Tools.Recovery.Installing;
 /// <param name="Hashes">Those of the source directories that no log accounts for.</param>
 internal sealed record SeenData(SourceLog[] Logs, string[] Hashes)
 {
-    /// <summary>Among the hashes, where release 0.5.0 ignores it: the first log has passed the wanted state.</summary>
+    /// <summary>Among the hashes: the first log has passed the wanted state.</summary>
     private const string EarlierStateMark = "earlier-state";
 
     public static SeenData Of(SourceSet sources, RecoveryAttempt[] earlier)
