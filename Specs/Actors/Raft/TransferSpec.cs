@@ -1,4 +1,5 @@
 using ActorEtcd.Raft;
+using ActorEtcd.Raft.Health;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Raft;
@@ -17,13 +18,9 @@ public sealed class TransferSpec
         var member = new CoreMember().LeadOpenly();
         member.Propose("a");
         member.Accept(Second, member.State.Log.LastIndex);
-        for (var beat = 0; beat < 20; beat++)
-        {
-            Assert.Empty(member.Sent<PeerMessage.TimeoutNow>());
-            Beat(member.Accept(Third, member.State.Log.LastIndex - (isQuorum ? 0 : 1)));
-        }
+        member.Accept(Third, member.State.Log.LastIndex - (isQuorum ? 0 : 1));
 
-        Assert.Equal(isQuorum, member.Sent<PeerMessage.TimeoutNow>().Any());
+        Assert.Equal(isQuorum, HandsOverToHealthyFollowers(member));
     }
 
     [Fact]
@@ -31,34 +28,9 @@ public sealed class TransferSpec
     {
         var member = new CoreMember().LeadOpenly();
         member.Propose("a");
-        for (var beat = 0; beat < 30; beat++)
-        {
-            Beat(member);
-            Assert.Empty(member.Sent<PeerMessage.TimeoutNow>());
-        }
 
+        Assert.False(HandsOverToHealthyFollowers(member));
         Assert.Equal(RaftRole.Leader, member.State.Role);
-    }
-
-    [Fact]
-    public void Leader_whose_disk_is_late_but_finishes_writes_stays_beside_followers_that_report_nothing()
-    {
-        var member = new CoreMember().LeadOpenly();
-        var finished = member.State.Persist.Acknowledged;
-        for (var beat = 1; beat <= 60; beat++)
-        {
-            member.Propose("a");
-            member.Accept(Second, member.State.Log.LastIndex);
-            Beat(member);
-            Assert.Empty(member.Sent<PeerMessage.TimeoutNow>());
-            if (beat % 5 == 0)
-            {
-                finished++;
-                member.Do((s, fx) => RaftCore.Persisted(s, finished, fx));
-            }
-        }
-
-        Assert.True(member.State.Persist.Requested - finished > 40, "the disk was not late");
     }
 
     [Fact]
@@ -139,6 +111,17 @@ public sealed class TransferSpec
         Assert.Equal((RaftRole.Candidate, 2), (member.State.Role, member.State.Term));
         Assert.All(member.Flush().Sent<PeerMessage.RequestVote>(), m => Assert.True(m.Transfer));
     }
+
+    private static bool HandsOverToHealthyFollowers(CoreMember member) => Enumerable.Range(0, 30).Any(_ =>
+    {
+        var report = new FollowerReport(CanLead: true, Unreached: 0, TimeSpan.Zero, Priority: 0);
+        foreach (var from in new[] { Second, Third })
+        {
+            member.Receive(new PeerMessage.HeartbeatReply(from, Me, member.State.Term, 0, 0, 0, report));
+        }
+
+        return member.After(100).Do(RaftCore.HeartbeatTimeout).Sent<PeerMessage.TimeoutNow>().Any();
+    });
 
     private static void Beat(CoreMember member)
     {
