@@ -6,8 +6,8 @@ import os
 from client import PATIENCE, drain, prefix, put, refusals, revision_of
 from grpc_connection import field, first
 
-# More than may be pending, and less than the share of the buffers that one address has.
-BURST_BYTES = 7_200_000
+# More than may be pending. Its three copies nearly fill the share of the buffers that one address has.
+BURST_BYTES = 10_000_000
 BUSY_BYTES = 16_000_000
 
 
