@@ -84,8 +84,12 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
     {
         if (_held)
         {
+            long bytes = Payload.Length;
             ReturnInflated();
             Advance(_next);
+
+            // The log's copy takes the place of the received one, for which the body was charged.
+            charge?.Set(bytes * ClientBudgets.RequestCopies);
         }
     }
 
@@ -186,7 +190,7 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
             throw new GrpcStatusException(StatusCode.Internal, text);
         }
 
-        Reserve(length);
+        Reserve(length, buffered: Math.Min(length, buffer.Length - PrefixBytes));
         if (buffer.Length - PrefixBytes < length)
         {
             return false;
@@ -195,13 +199,13 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
         ReadOnlySequence<byte> payload = buffer.Slice(PrefixBytes, length);
         _next = payload.End;
         Payload = prefix[0] == 0 ? payload : Inflate(payload);
-        Reserve(Math.Max(length, Payload.Length));
+        Reserve(Math.Max(length, Payload.Length), buffered: length);
         return true;
     }
 
-    private void Reserve(long length)
+    private void Reserve(long length, long buffered)
     {
-        if (charge?.TryAdmitRequest(length) == false)
+        if (charge?.TryAdmitRequest(length, buffered) == false)
         {
             throw EtcdErrors.TooManyRequests.ToException();
         }

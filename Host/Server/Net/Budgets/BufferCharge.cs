@@ -36,9 +36,10 @@ internal sealed class BufferCharge(ClientAccount? account)
 
     /// <summary>Like <see cref="TrySet"/>, for a request that is refused otherwise.</summary>
     /// <param name="bytes">The size of the request on the wire. It is copied when it is parsed, proposed and logged.</param>
-    public bool TryAdmitRequest(long bytes)
+    /// <param name="buffered">How much of it lies in a buffer that has a charge of its own.</param>
+    public bool TryAdmitRequest(long bytes, long buffered = 0)
     {
-        if (TrySet(bytes * ClientBudgets.RequestCopies))
+        if (TrySet((bytes * ClientBudgets.RequestCopies) - buffered))
         {
             return true;
         }

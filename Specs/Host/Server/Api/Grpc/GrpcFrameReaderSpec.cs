@@ -1,0 +1,38 @@
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using ActorEtcd.Host.Server.Api.Grpc;
+using ActorEtcd.Host.Server.Net.Budgets;
+using ActorEtcd.Host.Server.Observability.Metrics;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace ActorEtcd.Specs.Host.Server.Api.Grpc;
+
+public sealed class GrpcFrameReaderSpec
+{
+    private const int Size = 64 << 10;
+
+    [Fact]
+    public async Task Request_is_not_charged_again_for_the_bytes_that_its_body_holds()
+    {
+        var limits = new ClientLimits(Connections: 9, Streams: 9, Watchers: 9, BufferedBytes: 24 << 20);
+        var budgets = new ClientBudgets(limits, new MetricRegistry(), NullLogger.Instance, TimeProvider.System);
+        var charge = new BufferCharge(budgets.TryOpen(null)!);
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        var reader = new GrpcFrameReader(charge);
+        reader.Begin(pipe.Reader, Size, gzip: false);
+        byte[] frame = new byte[5 + Size];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), Size);
+
+        await pipe.Writer.WriteAsync(frame.AsMemory(0, 5));
+        Task<bool> reading = reader.ReadAsync().AsTask();
+        Assert.Equal(3 * Size, charge.Bytes);
+
+        await pipe.Writer.WriteAsync(frame.AsMemory(5));
+        Assert.True(await reading);
+        Assert.Equal(2 * Size, charge.Bytes);
+
+        reader.Release();
+        Assert.Equal(3 * Size, charge.Bytes);
+    }
+}
