@@ -417,7 +417,7 @@ def secured(release):
 
 
 def neighbours(release):
-    """A subchart of release 0.6.0 is upgraded and gets a sibling. Then its volume is one from another namespace."""
+    """A subchart of the previous release is upgraded and gets a sibling. Then its volume is one from another namespace."""
     parent = release.work / 'parent'
 
     def apply(chart, **names):
@@ -434,14 +434,13 @@ def neighbours(release):
     def selects(service, pod):
         return release.node.get(f'services/{service}')['spec']['selector'].items() <= pod.metadata['labels'].items()
 
-    apply(release.chart_of('1ae251df'), a=NAME)
-    members, old_pod = release.check('install 0.6.0 as a subchart', 1), release.pod(0)
+    apply(release.chart_of('484b87ef'), a=NAME)
+    members, old_pod = release.check('install 0.8.0 as a subchart', 1), release.pod(0)
     apply(PACKAGING / 'chart', a=NAME)
     assert selects(NAME, old_pod) and selects(f'{NAME}-peers', old_pod), 'the upgrade hid a running pod'
     assert release.check('upgrade', 1) == members
     expect_peers(release, 'https')
-    for _ in range(2):
-        apply(PACKAGING / 'chart', a=NAME, b='other')
+    apply(PACKAGING / 'chart', a=NAME, b='other')
     assert selects(NAME, release.pod(0)) and not selects('other', release.pod(0))
     budgets = '/apis/policy/v1/namespaces/neighbours/poddisruptionbudgets'
     for name, pods in {NAME: 1, 'other': 0}.items():

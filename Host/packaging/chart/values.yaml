@@ -20,10 +20,6 @@ bootstrap: true
 fullnameOverride: ""
 clusterDomain: cluster.local
 
-# In a subchart: whether the client Service selects only pods with the label actor-etcd/cluster, which tells the clusters of
-# one release apart. Pods of chart 0.6.0 lack it. "helm upgrade" detects them; with "helm template", use false until they are gone.
-selectByCluster: true
-
 # Kubernetes does not allow changes to these after the installation.
 persistence:
   # Allow for the quota (2 GiB by default), history, the WAL, and a quarantined copy of the data.

@@ -20,7 +20,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 {{- end -}}
 
-{{/* Selects this cluster's pods, including those of older charts. */}}
+{{/* Selects this cluster's pods. */}}
 {{- define "actor-etcd.podSelector" -}}
 matchLabels:
   {{- include "actor-etcd.selector" . | nindent 2 }}
@@ -32,17 +32,10 @@ matchExpressions:
 {{- end }}
 {{- end -}}
 
-{{/* A Service cannot select by expression. It needs a label, and would lose the pods that do not have that yet. */}}
+{{/* A Service cannot select by expression, so a label tells the clusters of one release apart. */}}
 {{- define "actor-etcd.serviceSelector" -}}
-{{- $isNarrow := and (include "actor-etcd.isSubchart" .) (ne (toString .Values.selectByCluster) "false") -}}
-{{- if $isNarrow -}}
-  {{- range include "actor-etcd.podNames" . | fromYamlArray -}}
-    {{- $labels := dig "metadata" "labels" dict (lookup "v1" "Pod" $.Release.Namespace .) -}}
-    {{- if and $labels (not (hasKey $labels "actor-etcd/cluster")) }}{{ $isNarrow = false }}{{ end -}}
-  {{- end -}}
-{{- end -}}
 {{ include "actor-etcd.selector" . }}
-{{- if $isNarrow }}
+{{- if include "actor-etcd.isSubchart" . }}
 actor-etcd/cluster: {{ include "actor-etcd.name" . | quote }}
 {{- end }}
 {{- end -}}
