@@ -20,10 +20,12 @@ public sealed class RecordedDataSpec
     public static TheoryData<string> Since(string first) => Recording.Since(first);
 
     [Fact]
-    public void Previous_release_is_recorded()
+    public void Every_earlier_release_is_recorded()
     {
         var current = typeof(EtcdServer).Assembly.GetName().Version!;
-        Assert.Contains($"0.{current.Minor - 1}.0", Recording.Releases);
+        Assert.All(
+            Enumerable.Range(1, current.Minor - 1),
+            static minor => Assert.Contains($"0.{minor}.0", Recording.Releases));
     }
 
     // A member that has space clears the alarm as soon as it runs.

@@ -31,8 +31,9 @@ has_metric() { http /metrics | grep -x "actor_etcd_$1"; }
 use() { url=http://$net.$1:2379 token=; }
 
 await() {
-  for _ in {1..600}; do
+  for _ in {1..240}; do
     "$@" &>/dev/null && return
+    for pid in "${pids[@]}"; do kill -0 "$pid" || break 2; done
     sleep 0.5
   done
   echo "record.sh: gave up waiting for: $*" >&2
@@ -116,11 +117,12 @@ ask_everything() {
 
 # A member with auth, its encrypted backup, a snapshot, its standby, and a cluster that was recovered from it.
 record_member() {
-  local flags=() compacted last
+  local flags=() prune='' compacted last
   head -c 32 /dev/zero | base64 >"$work/backup.key"
   if since 0.2.0; then flags+=(--backup-url "file://$PWD/backup" --backup-key-file "$work/backup.key"); fi
   printf root >"$work/root.txt"
-  echo '{"prune":true,"users":{"root":{"passwordFile":"root.txt"},"declared":{}}}' >"$work/users.json"
+  if since 0.7.0; then prune='"prune":true,'; fi
+  echo "{$prune"'"users":{"root":{"passwordFile":"root.txt"},"declared":{}}}' >"$work/users.json"
   if since 0.6.0; then flags+=(--auth-file "$work/users.json"); fi
 
   # A small heap has small segments, so that a few large values seal one.
