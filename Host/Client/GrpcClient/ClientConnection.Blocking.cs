@@ -78,7 +78,7 @@ internal sealed partial class ClientConnection
         {
             Cancel(call, new GrpcCallException(StatusCode.DeadlineExceeded, "context deadline exceeded"));
         }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException or IOException)
+        catch (Exception failure) when (IsLoss(failure))
         {
             Abort(Lost(failure));
         }
@@ -107,9 +107,13 @@ internal sealed partial class ClientConnection
                 }
             }
         }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException or IOException)
+        catch (Exception failure) when (IsLoss(failure))
         {
             Abort(Lost(failure));
         }
     }
+
+    // While another thread disposes a TLS stream, that calls itself unauthenticated instead of disposed.
+    private static bool IsLoss(Exception failure)
+        => failure is SocketException or IOException or InvalidOperationException;
 }

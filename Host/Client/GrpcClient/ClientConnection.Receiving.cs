@@ -61,7 +61,7 @@ internal sealed partial class ClientConnection
                 _ => ProtocolError(malformed.Message),
             });
         }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException or IOException)
+        catch (Exception failure) when (IsLoss(failure))
         {
             Abort(Lost(failure));
         }

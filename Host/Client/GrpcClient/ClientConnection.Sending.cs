@@ -312,7 +312,7 @@ internal sealed partial class ClientConnection
                 }
             }
         }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException or IOException)
+        catch (Exception failure) when (IsLoss(failure))
         {
             Abort(Lost(failure));
         }

@@ -332,8 +332,9 @@ internal sealed class PeerConnection(MemberId member, PeerLink link, PeerContext
             link.Stream.Write(_output.AsSpan(0, length));
             return true;
         }
-        catch (Exception failure) when (failure is IOException or SocketException or ObjectDisposedException)
+        catch (Exception failure) when (failure is IOException or SocketException or InvalidOperationException)
         {
+            // While the reading thread disposes a TLS stream, that calls itself unauthenticated instead of disposed.
             Close(failure.Message);
             lock (_gate)
             {

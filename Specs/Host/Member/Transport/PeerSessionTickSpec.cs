@@ -121,6 +121,23 @@ public sealed class PeerSessionTickSpec : IAsyncLifetime
         Receive(older, static frame => frame.Length == Frame.Length);
     }
 
+    [Fact]
+    public void Write_to_a_tls_stream_that_is_being_disposed_only_closes_the_connection()
+    {
+        using var peer = Connect(isOutgoing: true, static socket => new HalfDisposedStream(socket));
+
+        _session.Send(Frame);
+
+        Assert.InRange(Copy(peer), 0, Frame.Length - 1);
+
+        static long Copy(Stream stream)
+        {
+            using var rest = new MemoryStream();
+            stream.CopyTo(rest);
+            return rest.Length;
+        }
+    }
+
     private static void Receive(Stream peer, Func<PeerFrame, bool> isAwaited)
     {
         var inbox = new PeerInbox(Frame.Length);
@@ -141,18 +158,24 @@ public sealed class PeerSessionTickSpec : IAsyncLifetime
         => Poll.UntilAsync($"dial {count}", WaitTimeout, () => Task.FromResult(_port.Accepted >= count));
 
     /// <returns>The peer's end, once the session has adopted the connection.</returns>
-    private NetworkStream Connect(bool isOutgoing)
+    private NetworkStream Connect(bool isOutgoing, Func<Socket, Stream>? open = null)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var own = new Socket(SocketType.Stream, ProtocolType.Tcp);
         own.Connect(listener.LocalEndpoint);
-        var link = new PeerLink(own, new NetworkStream(own));
+        var link = new PeerLink(own, open?.Invoke(own) ?? new NetworkStream(own));
         new Thread(() => _session.Serve(link, isOutgoing)) { IsBackground = true }.Start();
         var peer = new NetworkStream(listener.AcceptSocket(), ownsSocket: true);
         peer.ReadTimeout = (int)WaitTimeout.TotalMilliseconds;
         Receive(peer, static _ => true);
         return peer;
+    }
+
+    private sealed class HalfDisposedStream(Socket socket) : NetworkStream(socket)
+    {
+        public override void Write(ReadOnlySpan<byte> buffer)
+            => base.Write(buffer.Length < Frame.Length ? buffer : throw new InvalidOperationException());
     }
 
     /// <summary>The session takes one long step for a pause. So time passes in short ones, as it looks.</summary>
