@@ -46,7 +46,7 @@ public sealed class RecordedInitSpec
         string root = recording.At("init"), folder = recording.At("init/m1");
         NewKeys.AddTo(root);
         var domain = new TrustDomain(root, DateTimeOffset.UtcNow, days: 1);
-        var host = new SimulatedHost(recording.At("host"), folder);
+        var host = new SimulatedHost(recording.At("host"), folder, hasLists: recording.IsSince("0.5.0"));
         var recorded = domain.Certificates();
         var app = CertificateFile.Read($"{root}/clients/app/client.pem");
         bool isRotating = recording.IsSince("0.5.0");

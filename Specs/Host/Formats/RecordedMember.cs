@@ -116,11 +116,12 @@ internal sealed class RecordedMember(Recording recording, EtcdServer server, str
         _ => $"{node}",
     };
 
-    // A member that has just started may have no leader yet.
+    // A member that has just started may have no leader yet, or not have cleared the recorded alarm.
     private async Task<JsonNode> UntilAnsweredAsync(string path, string? body)
     {
         var answer = (Status: 0, Body: "");
-        await Poll.UntilAsync(path, WaitTimeout, async () => (answer = await SendAsync(path, body)).Status < 500);
+        await Poll.UntilAsync(
+            path, WaitTimeout, async () => (answer = await SendAsync(path, body)).Status is < 500 and not 429);
         Assert.True(answer.Status == 200, $"{path} {body}: {answer}");
         return JsonNode.Parse(answer.Body)!;
     }

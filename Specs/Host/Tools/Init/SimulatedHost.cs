@@ -13,9 +13,12 @@ internal sealed class SimulatedHost
     private KnownRevocations _known = null!;
     private Dictionary<TrustKind, CertificateVerifier> _verifiers = [];
 
-    public SimulatedHost(string home, string folder)
+    /// <summary>False only for a folder of 0.4.0, until the host receives a newer one.</summary>
+    private bool _hasLists;
+
+    public SimulatedHost(string home, string folder, bool hasLists = true)
     {
-        _home = home;
+        (_home, _hasLists) = (home, hasLists);
         CopyFolder(folder, Settings);
         BackUp();
         Start();
@@ -51,7 +54,10 @@ internal sealed class SimulatedHost
     {
         var files = TrustKind.Both.Where(kind => File.Exists(At(kind.Bundle))).ToDictionary(
             static kind => kind,
-            kind => new TlsFiles("", "", At(kind.Bundle), At(kind.ListFile)) { Protocol = TlsProtocol.Default });
+            kind => new TlsFiles("", "", At(kind.Bundle), _hasLists ? At(kind.ListFile) : null)
+            {
+                Protocol = TlsProtocol.Default,
+            });
         _known = KnownRevocations.For(Path.Combine(_home, "data"), [.. files.Values])!;
         _verifiers = files.ToDictionary(
             static one => one.Key,
@@ -81,6 +87,7 @@ internal sealed class SimulatedHost
         try
         {
             new HostFolder(Settings, new ServiceAccount(null)).Install(update, DateTimeOffset.UtcNow);
+            _hasLists = true;
             return true;
         }
         catch (ConfigException refusal) when (refusal.Message.Contains("outdated", StringComparison.Ordinal))
