@@ -1,4 +1,5 @@
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Member.Import;
 
 #pragma warning disable IDE0130 // The namespace is part of a released name.
 namespace ActorEtcd.Client;

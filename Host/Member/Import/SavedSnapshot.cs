@@ -2,7 +2,7 @@ using ActorEtcd.Persistence.EtcdData;
 using ActorEtcd.Persistence.Files;
 using ActorEtcd.Persistence.Platform;
 
-namespace ActorEtcd.Host.Member.Api;
+namespace ActorEtcd.Host.Member.Import;
 
 /// <summary>Writes a snapshot so that its path never names an incomplete or damaged file.</summary>
 internal static class SavedSnapshot
