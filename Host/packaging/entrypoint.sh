@@ -53,10 +53,14 @@ expects_peers() {
   esac
 }
 
-# The scheme of a listener that is advertised at $1, with the certificate file $2 or the flag $3. Without a certificate,
-# a proxy in front ends TLS.
+# The scheme of a listener that is advertised at $1, and whose flags begin with $2. The variables in $3 also give it a
+# certificate. Without one, a proxy in front ends TLS.
 scheme() {
-  if [ "${1#*https://}" != "$1" ] && { [ -n "$2" ] || has_flag "$3"; }; then echo https; else echo http; fi
+  if [ "${1#*https://}" != "$1" ] && { [ -n "${3%false}" ] || has_flag "${2}cert-file" "${2}auto-tls"; }; then
+    echo https
+  else
+    echo http
+  fi
 }
 
 # A command that was written for etcd's image gets etcd's defaults: a listener that it does not mention stays on localhost.
@@ -64,8 +68,8 @@ if [ "${ACTOR_ETCD_IMAGE_COMMAND:-}" = etcd ] ||
   { [ "${0##*/}" = etcd ] && has_flag data-dir listen-client-urls advertise-client-urls listen-peer-urls; }; then
   [ "$PWD" != / ] || cd "$volume"
 elif ! has_file; then
-  clients=$(scheme "$client_urls" "${ETCD_CERT_FILE:-}" cert-file)
-  peers=$(scheme "$peer_urls" "${ETCD_PEER_CERT_FILE:-}" peer-cert-file)
+  clients=$(scheme "$client_urls" '' "${ETCD_CERT_FILE:-}${ETCD_AUTO_TLS:-}")
+  peers=$(scheme "$peer_urls" peer- "${ETCD_PEER_CERT_FILE:-}${ETCD_PEER_AUTO_TLS:-}")
   has_flag listen-client-urls || export ETCD_LISTEN_CLIENT_URLS="${ETCD_LISTEN_CLIENT_URLS-$clients://0.0.0.0:2379}"
   has_flag advertise-client-urls || export ETCD_ADVERTISE_CLIENT_URLS="${ETCD_ADVERTISE_CLIENT_URLS-http://localhost:2379}"
 
