@@ -99,7 +99,7 @@ internal static class JoinProblems
         $"data directory {dir} is empty, but the backup at {url} has a history of this cluster",
         "If other members have their data, start them first. Otherwise check --data-dir and its volume. "
             + "Only if the data of all members is lost, run: actor-etcd recover --from BACKUP_URL. "
-            + "To found an empty cluster instead, give it another --initial-cluster-token or backup URL")
+            + "To found an empty cluster instead, give it another backup URL")
     { Cause = "All members were wiped, or their volumes are not mounted" };
 
     public static Problem AloneBeforeDiscovery(DataPaths paths) => new(
@@ -119,9 +119,10 @@ internal static class JoinProblems
             + "See [add a member](../operating/cluster.md#add-a-member)",
     };
 
-    public static Problem PeerRunsAlone(string url, string name, string urls) => new(
+    public static Problem PeerRunsAlone(DataPaths paths, string url, string name, string urls) => new(
         $"this member would found a cluster with the peer at {url}, but that peer runs a cluster of its own",
-        $"To keep its keys, {AddThere(name, urls)}. To give them up, stop that peer and move its data directory away")
+        $"To keep its keys, {paths.MoveAway} here, {AddThere(name, urls)}. "
+            + "To give them up, stop that peer and move its data directory away")
     { Cause = "The peer first started or was restored alone, and `--initial-cluster` does not change stored data" };
 
     public static Problem StandbyHasData() => new(

@@ -60,7 +60,8 @@ internal sealed class BackupPlugin : IBackupPlugin
         }
     }
 
-    public async Task<bool> HasTimelineAsync(ulong clusterId, MemberId member, CancellationToken cancellation)
+    public async Task<bool> HasTimelineAsync(
+        ulong clusterId, IReadOnlyList<string> ownUrls, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(KeyCheckTimeout);
@@ -83,15 +84,17 @@ internal sealed class BackupPlugin : IBackupPlugin
             try
             {
                 var tree = await RunTree.ReadAsync(_archive, directory, newest: 1, token).ConfigureAwait(false);
-                return tree.Runs.Values.Any(run =>
-                    run.Member == member.Value || run.Addresses?.Any(one => one.Member == member.Value) == true);
+                return tree.Runs.Values.Any(run => run.Addresses?.Any(one => IsOwn(one.Url, run.Host)) == true);
             }
-            catch (BackupUnreadableException)
+            catch (Exception)
             {
-                // Another cluster shares the URL, with a key or a release of its own.
+                // Another cluster shares the URL, with a key, a release or a user of its own.
                 return false;
             }
         }
+
+        bool IsOwn(string url, string? host) =>
+            ownUrls.Contains(url) && (host == Environment.MachineName || !FirstHistoryCheck.IsLocal(url));
     }
 
     public void Start(

@@ -15,10 +15,10 @@ internal interface IBackupPlugin
     Task CheckKeyAsync(ulong clusterId, CancellationToken cancellation);
 
     /// <summary>
-    /// Whether the target has a timeline of the cluster, or one that ends with the member. A restore gives a cluster
-    /// another id, but its members those of a first start. An unreachable target has none.
+    /// Whether the target has a timeline of the cluster, or one that ends with a member at one of these URLs. After a
+    /// restore, no id follows from the settings. An unreachable target has none.
     /// </summary>
-    Task<bool> HasTimelineAsync(ulong clusterId, MemberId member, CancellationToken cancellation);
+    Task<bool> HasTimelineAsync(ulong clusterId, IReadOnlyList<string> ownUrls, CancellationToken cancellation);
 
     void Start(
         ActorSystem system, EtcdNode node, BackupFeed feed, StartupSettings startup, IReadOnlyList<string> clientUrls);

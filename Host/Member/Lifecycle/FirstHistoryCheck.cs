@@ -32,7 +32,7 @@ internal static class FirstHistoryCheck
             StartDecision.Bootstrap when evidence.OwnData is { } path => DirectoryProblems.DataNearby(paths.Data, path),
             StartDecision.Bootstrap when caller is not null => JoinProblems.Dialed(paths.Data, caller),
             _ when founded is { } id && Array.Find(listed, peer => RunsAlone(peer, id)) is { } peer
-                => JoinProblems.PeerRunsAlone(peer.Url, settings.Name, urls),
+                => JoinProblems.PeerRunsAlone(paths, peer.Url, settings.Name, urls),
 
             // Founders that have started earlier may have begun that backup.
             StartDecision.Bootstrap first when evidence.Backup is { } url && !listed.Any(peer => IsOf(peer, first))
@@ -92,7 +92,7 @@ internal static class FirstHistoryCheck
             || (peer.Members is [var only] && only.Id == state.Self && peer.Removed.IsEmpty));
 
     // A name is not resolved, because a machine can have a loopback address for the name by which others reach it.
-    private static bool IsLocal(string text) => PeerUrl.Parse(text) is not { } url
+    public static bool IsLocal(string text) => PeerUrl.Parse(text) is not { } url
         || url.Host == "localhost"
         || (IPAddress.TryParse(url.Host, out var address) && IPAddress.IsLoopback(address));
 }

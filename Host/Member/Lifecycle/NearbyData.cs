@@ -17,6 +17,9 @@ internal static class NearbyData
     private const string Suffix = ".etcd";
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
+    /// <summary>What a restore without flags records, for whichever member it is meant.</summary>
+    private const string RestoreDefaultUrl = "http://localhost:2380";
+
     /// <returns>Null if there is none.</returns>
     public static string? Find(StartupSettings settings)
     {
@@ -29,9 +32,11 @@ internal static class NearbyData
         ];
         return candidates.Except([data]).FirstOrDefault(path => IsUnusedWith(path, (name, id, urls) =>
             (isDefault && path == discarded)
-            || Path.GetDirectoryName(path) == data
-            || (IsOwn(urls) && (path == discarded || path == parent || IsOfName(path, name)))
+            || (IsBelow(path) && urls.Contains(RestoreDefaultUrl))
+            || (IsOwn(urls) && (path == discarded || path == parent || IsBelow(path) || IsOfName(path, name)))
             || (isDefault && IsOfName(path, name) && HasMoved(id, urls))));
+
+        bool IsBelow(string path) => Path.GetDirectoryName(path) == data;
 
         // Any other path may have been chosen to move the data away.
         bool IsOfName(string path, string name) => DiffersByName(path, name, data, settings.Name)

@@ -181,7 +181,11 @@ internal sealed class MemberRuntime : ILaunchOwner, IFatalHandler, IAsyncDisposa
 
             // A standby that starts empty gets its history from its source.
             FindBackup = settings.Standby is null
-                ? (first, cancellation) => MemberBackup.FindAsync(settings.Backup, first, cancellation)
+                ? (cluster, cancellation) => MemberBackup.FindAsync(
+                    settings.Backup,
+                    cluster,
+                    [.. settings.Startup.PeerUrls, .. settings.AdvertiseClientUrls],
+                    cancellation)
                 : null,
             Log = (level, message) => log(level, message),
         };

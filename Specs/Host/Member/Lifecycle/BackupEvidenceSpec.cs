@@ -1,27 +1,28 @@
 using ActorEtcd.Host.Member.Backup;
-using ActorEtcd.Host.Member.Lifecycle;
-using ActorEtcd.Members;
 using ActorEtcd.Specs.Host.Tools.Restore;
 using ActorEtcd.Specs.Support;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Lifecycle;
 
-/// <summary>What a founder finds in a backup that member 1 of cluster 7 has written.</summary>
+/// <summary>What a founder finds in a backup that cluster 7 has written on another machine.</summary>
 public sealed class BackupEvidenceSpec
 {
     [Theory]
-    [InlineData(7, 2, true)]
-    [InlineData(8, 1, true)]
-    [InlineData(8, 2, false)]
-    public async Task Backup_is_evidence_if_it_has_the_cluster_or_the_member(ulong cluster, ulong self, bool isFound)
+    [InlineData(7, "http://b.invalid:2379", true)]
+    [InlineData(8, "http://a.invalid:2379", true)]
+    [InlineData(8, "http://b.invalid:2379", false)]
+    [InlineData(8, "http://localhost:2380", false)]
+    public async Task Backup_is_evidence_if_it_has_the_cluster_or_an_address(ulong cluster, string own, bool isFound)
     {
         using var folder = new TempDir();
-        using var backup = new ScriptedBackup(folder.Path);
+        using var backup = new ScriptedBackup(folder.Path)
+        {
+            Addresses = [new(1, "http://localhost:2380"), new(1, "http://a.invalid:2379")],
+        };
         await backup.CheckpointAsync();
-        var first = new StartDecision.Bootstrap(new MemberId(self), MemberTable.Of(cluster, []));
 
-        string? url = await MemberBackup.FindAsync(new BackupSettings(new(null, folder.Path)), first, default);
+        string? url = await MemberBackup.FindAsync(new(new(null, folder.Path)), cluster, [own], default);
 
         Assert.Equal(isFound, url is not null);
     }

@@ -160,11 +160,14 @@ public sealed class FirstHistorySpec : IDisposable
     }
 
     [Fact]
-    public async Task Directory_is_refused_if_data_at_any_url_is_one_level_below()
+    public async Task Directory_is_refused_above_a_restore_without_flags_but_not_above_another_member()
     {
-        await _rig.StartAsync(AloneAt("http://localhost:1") with { DataDirectory = _rig.PathOf("etcd/data/restored") });
+        await _rig.StartAsync(AloneAt("http://localhost:1") with { DataDirectory = _rig.PathOf("etcd/data/other") });
+        await _rig.StartAsync(AloneAt("http://localhost:2380") with { DataDirectory = _rig.PathOf("etcd/data/own") });
 
-        Assert.Contains("restored", await _rig.RefusalAsync(_rig.Alone), StringComparison.Ordinal);
+        Assert.Contains(_rig.PathOf("etcd/data/own"), await _rig.RefusalAsync(_rig.Alone), StringComparison.Ordinal);
+        Directory.Move(_rig.PathOf("etcd/data/own"), _rig.PathOf("away"));
+        Assert.True((await _rig.StartAsync(_rig.Alone)).IsNew);
     }
 
     [Fact]

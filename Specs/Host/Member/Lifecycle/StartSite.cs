@@ -247,7 +247,7 @@ internal sealed class StartSite(int seed, Random random, StartSite.Blindness bli
         var evidence = new StartEvidence(machine.HasDataNearby && blindness != Blindness.NearbyData ? "/old" : null);
         var decision = StartDecider.Decide(settings, state, responses, evidence: evidence);
         bool isBackedUp = decision is StartDecision.Bootstrap first
-            && _backedUp.Any(one => one.Key == first.Members.ClusterId || one.Value.Find(first.Self) is not null);
+            && _backedUp.Any(one => one.Key == first.Members.ClusterId || new History(one.Value).Lists(machine));
         isBackedUp &= _hasBackup && blindness != Blindness.Backup;
         evidence = evidence with { Backup = isBackedUp ? "url" : null };
         if (!FirstHistoryCheck.AwaitsCallers(settings, state, decision))

@@ -43,7 +43,7 @@ internal sealed class ScriptedBackup : IBackupSource, IDisposable
 
     public int Rank => 0;
 
-    public IReadOnlyList<MemberAddress> Addresses => [];
+    public IReadOnlyList<MemberAddress> Addresses { get; init; } = [];
 
     public (MemberId Leader, long Term) Leadership => (Self, Feed.Last.Position.Term);
 
