@@ -76,7 +76,10 @@ public sealed class RecordedInitSpec
         void Init(string task)
         {
             InitCommand.Run([.. task.Split(' '), "--out", root], DateTimeOffset.UtcNow);
-            Assert.True(host.Receive(folder, ["cas", "keys", "lists", "revocations"]));
+
+            // A folder of 0.4.0 gets its lists with the first revocation.
+            string[] lists = isRotating || task != "renew" ? ["lists"] : [];
+            Assert.True(host.Receive(folder, ["cas", "keys", "revocations", .. lists]));
             host.Start();
         }
 

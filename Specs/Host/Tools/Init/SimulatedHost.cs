@@ -13,7 +13,7 @@ internal sealed class SimulatedHost
     private KnownRevocations _known = null!;
     private Dictionary<TrustKind, CertificateVerifier> _verifiers = [];
 
-    /// <summary>False only for a folder of 0.4.0, until the host receives a newer one.</summary>
+    /// <summary>False only for a folder of 0.4.0, until the host receives its first lists.</summary>
     private bool _hasLists;
 
     public SimulatedHost(string home, string folder, bool hasLists = true)
@@ -87,7 +87,7 @@ internal sealed class SimulatedHost
         try
         {
             new HostFolder(Settings, new ServiceAccount(null)).Install(update, DateTimeOffset.UtcNow);
-            _hasLists = true;
+            _hasLists |= parts.Contains("lists");
             return true;
         }
         catch (ConfigException refusal) when (refusal.Message.Contains("outdated", StringComparison.Ordinal))
