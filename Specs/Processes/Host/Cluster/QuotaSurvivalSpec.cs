@@ -16,16 +16,14 @@ public sealed class QuotaSurvivalSpec : IDisposable
     private readonly TempDir _dir = new();
 
     [Fact]
-    public async Task First_quota_needs_every_member_and_then_holds_on_each_after_a_crash()
+    public async Task First_quota_while_a_member_is_down_holds_on_each_after_a_crash()
     {
         await using var cluster = await ThreeNodeCluster.StartAsync(ServerKind.ActorEtcd);
         var (first, last) = (cluster.Members[0], cluster.Members[2]);
         await last.KillAsync();
-        await first.UntilAsync("the loss of a peer", async () => await first.MetricAsync("actor_etcd_feature_level_cluster") == 1);
-        await first.CtlAsync("put other v");
-        (await first.TryCtlAsync("quota set own/ --keys=1")).Failed("needs every member");
-        await last.StartAndWaitAsync();
+        await first.UntilAsync("a leader", async () => (await first.TryCtlAsync("put other v")).ExitCode == 0);
         await first.FillAsync();
+        await last.StartAndWaitAsync();
         await Task.WhenAll(cluster.Members.Select(static member => member.KillAsync()));
         await cluster.StartAllAsync();
         await Task.WhenAll(cluster.Members.Select(QuotaCtl.AssertFullAsync));
