@@ -18,14 +18,20 @@ case ${0##*/}:${1:--} in
 esac
 
 flags='' previous='' peer_urls=${ETCD_INITIAL_ADVERTISE_PEER_URLS:-} client_urls=${ETCD_ADVERTISE_CLIENT_URLS:-}
+peer_certificate=${ETCD_PEER_CERT_FILE:-} client_certificate=${ETCD_CERT_FILE:-}
+case ${ETCD_PEER_AUTO_TLS:-} in [1tT]*) peer_certificate=auto ;; esac
+case ${ETCD_AUTO_TLS:-} in [1tT]*) client_certificate=auto ;; esac
 for argument; do
   case $previous in
-    -*initial-advertise-peer-urls) peer_urls=$argument ;;
-    -*advertise-client-urls) client_urls=$argument ;;
+    -*=*) setting=$argument ;;
+    -*advertise-*-urls | -*cert-file) setting=$previous=$argument ;;
+    *) setting=$argument ;;
   esac
-  case $argument in
-    -*initial-advertise-peer-urls=*) peer_urls=${argument#*=} ;;
-    -*advertise-client-urls=*) client_urls=${argument#*=} ;;
+  case $setting in
+    -*initial-advertise-peer-urls=*) peer_urls=${setting#*=} ;;
+    -*advertise-client-urls=*) client_urls=${setting#*=} ;;
+    -*peer-cert-file=?* | -*peer-auto-tls | -*peer-auto-tls=[1tT]*) peer_certificate=given ;;
+    -cert-file=?* | --cert-file=?* | -*auto-tls | -*auto-tls=[1tT]*) client_certificate=given ;;
   esac
   previous=$argument
   case $argument in
@@ -53,14 +59,9 @@ expects_peers() {
   esac
 }
 
-# The scheme of a listener that is advertised at $1, and whose flags begin with $2. The variables in $3 also give it a
-# certificate. Without one, a proxy in front ends TLS.
+# The scheme of a listener that is advertised at $1, with the certificate $2. Without one, a proxy in front ends TLS.
 scheme() {
-  if [ "${1#*https://}" != "$1" ] && { [ -n "${3%false}" ] || has_flag "${2}cert-file" "${2}auto-tls"; }; then
-    echo https
-  else
-    echo http
-  fi
+  if [ "${1#*https://}" != "$1" ] && [ -n "$2" ]; then echo https; else echo http; fi
 }
 
 # A command that was written for etcd's image gets etcd's defaults: a listener that it does not mention stays on localhost.
@@ -68,8 +69,8 @@ if [ "${ACTOR_ETCD_IMAGE_COMMAND:-}" = etcd ] ||
   { [ "${0##*/}" = etcd ] && has_flag data-dir listen-client-urls advertise-client-urls listen-peer-urls; }; then
   [ "$PWD" != / ] || cd "$volume"
 elif ! has_file; then
-  clients=$(scheme "$client_urls" '' "${ETCD_CERT_FILE:-}${ETCD_AUTO_TLS:-}")
-  peers=$(scheme "$peer_urls" peer- "${ETCD_PEER_CERT_FILE:-}${ETCD_PEER_AUTO_TLS:-}")
+  clients=$(scheme "$client_urls" "$client_certificate")
+  peers=$(scheme "$peer_urls" "$peer_certificate")
   has_flag listen-client-urls || export ETCD_LISTEN_CLIENT_URLS="${ETCD_LISTEN_CLIENT_URLS-$clients://0.0.0.0:2379}"
   has_flag advertise-client-urls || export ETCD_ADVERTISE_CLIENT_URLS="${ETCD_ADVERTISE_CLIENT_URLS-http://localhost:2379}"
 

@@ -62,7 +62,8 @@ public sealed partial class ImageSpec : IDisposable
     [InlineData("IMAGE --advertise-client-urls=https://proxy:2379", "http", "http")]
     [InlineData("IMAGE --initial-advertise-peer-urls=https://m:2380 --peer-cert-file=c", "http", "https")]
     [InlineData("IMAGE --initial-advertise-peer-urls=https://m:2380 --peer-auto-tls", "http", "https")]
-    [InlineData("ETCD_AUTO_TLS=false IMAGE --advertise-client-urls=https://proxy:2379", "http", "http")]
+    [InlineData("ETCD_AUTO_TLS=False IMAGE --advertise-client-urls=https://proxy:2379", "http", "http")]
+    [InlineData("IMAGE --advertise-client-urls=https://proxy:2379 --auto-tls=false --cert-file=", "http", "http")]
     [InlineData("IMAGE --peer-cert-file=c", "http", "http")]
     public async Task Listener_has_tls_if_it_is_advertised_so_and_has_a_certificate(
         string command, string clients, string peers)
