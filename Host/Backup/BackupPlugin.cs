@@ -60,15 +60,14 @@ internal sealed class BackupPlugin : IBackupPlugin
         }
     }
 
-    public async Task<bool> HasTimelineAsync(
-        ulong clusterId, IReadOnlyList<string> ownUrls, CancellationToken cancellation)
+    public async Task<bool> HasTimelineAsync(StartDecision.Bootstrap first, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(KeyCheckTimeout);
         try
         {
             var directories = await _archive.ListDirectoriesAsync(deadline.Token).ConfigureAwait(false);
-            var prefix = ObjectNames.DirectoryPrefix(clusterId);
+            var prefix = ObjectNames.DirectoryPrefix(first.Members.ClusterId);
             return directories.Any(directory => directory.StartsWith(prefix, StringComparison.Ordinal))
                 || (await ReadAhead.AllAsync(directories, ListsMemberAsync, deadline.Token).ConfigureAwait(false))
                     .Contains(true);
@@ -84,7 +83,7 @@ internal sealed class BackupPlugin : IBackupPlugin
             try
             {
                 var tree = await RunTree.ReadAsync(_archive, directory, newest: 1, token).ConfigureAwait(false);
-                return tree.Runs.Values.Any(run => run.Addresses?.Any(one => IsOwn(one.Url, run.Host)) == true);
+                return tree.Runs.Values.Any(run => run.Addresses?.Any(one => IsOwn(one, run.Host)) == true);
             }
             catch (Exception)
             {
@@ -93,8 +92,10 @@ internal sealed class BackupPlugin : IBackupPlugin
             }
         }
 
-        bool IsOwn(string url, string? host) =>
-            ownUrls.Contains(url) && (host == Environment.MachineName || !FirstHistoryCheck.IsLocal(url));
+        // Other clusters can have the same client URL, and on other machines the same local peer URL.
+        bool IsOwn(MemberAddress address, string? host) => address.Member == first.Self.Value
+            || (first.Members.Find(first.Self)!.PeerUrls.Contains(address.Url)
+                && (host == Environment.MachineName || !FirstHistoryCheck.IsLocal(address.Url)));
     }
 
     public void Start(

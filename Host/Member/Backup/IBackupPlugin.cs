@@ -15,10 +15,10 @@ internal interface IBackupPlugin
     Task CheckKeyAsync(ulong clusterId, CancellationToken cancellation);
 
     /// <summary>
-    /// Whether the target has a timeline of the cluster, or one that ends with a member at one of these URLs. After a
-    /// restore, no id follows from the settings. An unreachable target has none.
+    /// Whether the target has a timeline of the cluster, or one that ends with the founder's id or peer URL. A restore
+    /// gives the cluster another id, and can give the member one. An unreachable target has none.
     /// </summary>
-    Task<bool> HasTimelineAsync(ulong clusterId, IReadOnlyList<string> ownUrls, CancellationToken cancellation);
+    Task<bool> HasTimelineAsync(StartDecision.Bootstrap first, CancellationToken cancellation);
 
     void Start(
         ActorSystem system, EtcdNode node, BackupFeed feed, StartupSettings startup, IReadOnlyList<string> clientUrls);

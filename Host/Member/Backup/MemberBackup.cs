@@ -21,7 +21,7 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
 
     /// <inheritdoc cref="MemberLifecycle.FindBackup"/>
     public static async Task<string?> FindAsync(
-        BackupSettings? backup, ulong clusterId, IReadOnlyList<string> ownUrls, CancellationToken cancellation)
+        BackupSettings? backup, StartDecision.Bootstrap first, CancellationToken cancellation)
     {
         if (backup is null)
         {
@@ -29,7 +29,7 @@ internal sealed class MemberBackup(BackupSettings? settings, ActorSystem system,
         }
 
         var plugin = Load(backup, new BackupStatus(TimeProvider.System), static (_, _) => { });
-        var hasTimeline = await plugin.HasTimelineAsync(clusterId, ownUrls, cancellation).ConfigureAwait(false);
+        var hasTimeline = await plugin.HasTimelineAsync(first, cancellation).ConfigureAwait(false);
         await plugin.StopAsync(isGraceful: false).ConfigureAwait(false);
         return hasTimeline ? backup.Url.ToString() : null;
     }

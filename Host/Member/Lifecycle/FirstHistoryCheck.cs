@@ -93,6 +93,6 @@ internal static class FirstHistoryCheck
 
     // A name is not resolved, because a machine can have a loopback address for the name by which others reach it.
     public static bool IsLocal(string text) => PeerUrl.Parse(text) is not { } url
-        || url.Host == "localhost"
+        || url.Host is "localhost" or "0.0.0.0"
         || (IPAddress.TryParse(url.Host, out var address) && IPAddress.IsLoopback(address));
 }

@@ -44,8 +44,8 @@ internal sealed class MemberLifecycle(StartupSettings settings)
     /// <summary>The <see cref="PeerMemberList.Instance"/> of its own responses; null if it gives none yet.</summary>
     public string? Instance { get; init; }
 
-    /// <summary>The backup's URL if it has a history of this member or of the cluster with that id.</summary>
-    public Func<ulong, CancellationToken, Task<string?>>? FindBackup { get; init; }
+    /// <summary>The backup's URL if it has a history of the member or of the cluster that it would found.</summary>
+    public Func<StartDecision.Bootstrap, CancellationToken, Task<string?>>? FindBackup { get; init; }
 
     /// <summary>For a directory that holds a snapshot, or etcd's restore of one.</summary>
     public long RevisionBump { get; init; } = BumpRequest.DefaultAmount;
@@ -265,7 +265,7 @@ internal sealed class MemberLifecycle(StartupSettings settings)
             evidence = evidence with { Caller = await caller.ConfigureAwait(false) };
         }
 
-        if (decision is StartDecision.Bootstrap first && FindBackup?.Invoke(first.Members.ClusterId, cancellation)
+        if (decision is StartDecision.Bootstrap first && FindBackup?.Invoke(first, cancellation)
             is { } finding && await finding.ConfigureAwait(false) is { } url)
         {
             // The other founders may have begun it after they were asked.

@@ -181,11 +181,7 @@ internal sealed class MemberRuntime : ILaunchOwner, IFatalHandler, IAsyncDisposa
 
             // A standby that starts empty gets its history from its source.
             FindBackup = settings.Standby is null
-                ? (cluster, cancellation) => MemberBackup.FindAsync(
-                    settings.Backup,
-                    cluster,
-                    [.. settings.Startup.PeerUrls, .. settings.AdvertiseClientUrls],
-                    cancellation)
+                ? (first, cancellation) => MemberBackup.FindAsync(settings.Backup, first, cancellation)
                 : null,
             Log = (level, message) => log(level, message),
         };
