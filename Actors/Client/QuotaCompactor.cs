@@ -134,12 +134,21 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
                 Refuse(round == CompactionRoundsMax || waiting > node.Settings.Requests.PendingBytesMax ? EtcdError.TooManyRequests : EtcdError.None);
                 if (!CompactsFor(size) || IsFenced)
                 {
-                    await AwaitCompactionAsync().ConfigureAwait(false);
-                    CheckQuota(size);
+                    if (!await FitsDuringAsync(AwaitCompactionAsync().AsTask(), size).ConfigureAwait(false))
+                    {
+                        CheckQuota(size);
+                    }
+
                     return;
                 }
 
-                var error = await CompactUnlessItFitsAsync(node.View).ConfigureAwait(false);
+                var compaction = CompactUnlessItFitsAsync(node.View);
+                if (await FitsDuringAsync(compaction, size).ConfigureAwait(false))
+                {
+                    return;
+                }
+
+                var error = await compaction.ConfigureAwait(false);
                 if (error != EtcdError.NoSpace)
                 {
                     Refuse(error);
@@ -157,6 +166,24 @@ internal sealed class QuotaCompactor(EtcdNode node, NodeActors actors)
 
         Task<EtcdError> CompactUnlessItFitsAsync(StoreView view)
             => ExceedsQuota(size, view) ? CompactOnceAsync(view) : Task.FromResult(EtcdError.None);
+    }
+
+    // A compaction frees space slice by slice, and on a busy member the next one may begin before it has ended.
+    private async ValueTask<bool> FitsDuringAsync(Task compaction, int size)
+    {
+        while (!compaction.IsCompleted)
+        {
+            if (!ExceedsQuota(size, node.View))
+            {
+                return true;
+            }
+
+            var retry = new Pending<TimeSpan>();
+            actors.Requests.Tell(new AwaitRetry(retry));
+            await Task.WhenAny(compaction, retry.Completion.AsTask()).Unwrap().ConfigureAwait(false);
+        }
+
+        return false;
     }
 
     /// <summary>Joins the running compaction, or starts one.</summary>

@@ -25,7 +25,7 @@ public sealed class QuotaCompactorSpec : LongTimeoutTestKit
     {
         PutKeys(percent: 101);
         var view = BeginPut();
-        ExpectMsg<AwaitCompaction>().Deconstruct(out var done);
+        FishForMessage<AwaitCompaction>(static _ => true).Deconstruct(out var done);
 
         _edge.Node.Views.Current = new AppliedStore().Store.View;
         _edge.Store.Apply(AppliedStore.Put("k", ""));

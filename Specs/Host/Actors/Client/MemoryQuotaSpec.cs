@@ -129,8 +129,10 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
         Assert.False(edge.Node.TxnAsync(txn, As("root")).AsTask().IsCompleted);
     }
 
-    [Fact]
-    public async Task Put_that_an_unfinished_compaction_makes_room_for_waits_and_passes()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Put_that_an_unfinished_compaction_makes_room_for_waits_and_passes(bool compactionEnds)
     {
         var edge = new EdgeNode(TestActor, static settings => settings with { MemoryQuotaBytes = Quota });
         edge.Store.Apply([.. Enumerable.Repeat(PutOf("k", ""), 1000), new CompactionRequest(1000)]);
@@ -138,9 +140,10 @@ public sealed class MemoryQuotaSpec : NodeSpecBase
 
         _ = edge.Node.PutAsync(PutOf("k", "")).AsTask();
         (await ExpectMsgAsync<AwaitCompaction>()).Deconstruct(out var done);
+        (await ExpectMsgAsync<AwaitRetry>()).Deconstruct(out var retry);
         edge.Store.Store.CompactSlice(int.MaxValue);
         edge.CatchUp();
-        done.TryComplete(true);
+        Assert.True(compactionEnds ? done.TryComplete(true) : retry.TryComplete(TimeSpan.Zero));
         await ExpectMsgAsync<Submit>();
     }
 
