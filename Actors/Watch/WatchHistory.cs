@@ -25,18 +25,16 @@ internal static class WatchHistory
             : RangeHistory.KeysMax;
         if (view.FirstChangeOf(new(watch.Range.Start, watch.Range.End), from, until, keysMax) is not { } first)
         {
-            return Read(view, held: null, watch, from, until, roomBytes: 0);
+            return Read(view, watch, from, until, roomBytes: 0);
         }
 
         return first <= until && (watch.NoPut || watch.NoDelete)
-            ? Read(view, held: null, watch, first, until, roomBytes: 0)
+            ? Read(view, watch, first, until, roomBytes: 0)
             : new Slice(EventList.Empty, first, IsAtEvent: first <= until);
     }
 
-    /// <summary>
-    /// Reads whole revisions until they fill the room. One whose events alone exceed the room is read as it is sent.
-    /// </summary>
-    public static Slice Read(StoreView view, HeldViews? held, CreateWatch watch, long from, long until, long roomBytes)
+    /// <summary>Reads whole revisions until they fill the room, or up to one whose events alone exceed it.</summary>
+    public static Slice Read(StoreView view, CreateWatch watch, long from, long until, long roomBytes)
     {
         var last = Math.Min(until, from + SliceRevisions - 1);
         var events = new List<WatchEvent>();
@@ -63,7 +61,7 @@ internal static class WatchHistory
                 }
                 else if (heapBytes > roomBytes)
                 {
-                    return before > 0 ? UpToRevision() : new(Large(view, held!, watch, revision), revision + 1, false);
+                    return UpToRevision() with { IsAtLargeRevision = before == 0 };
                 }
 
                 var happened = WatchEvents.OfRecord(record);
@@ -88,8 +86,9 @@ internal static class WatchHistory
     private static bool HasPrevKvs(StoreView view, CreateWatch watch, long revision)
         => watch.PrevKv && revision > view.CompactRevision;
 
-    // The records need no index, so only previous key-values keep heap alive, and the held views bound that.
-    private static EventList Large(StoreView view, HeldViews held, CreateWatch watch, long revision)
+    /// <summary>Measures a revision, which is then read as it is sent.</summary>
+    /// <remarks>The records need no index, so only previous values keep heap alive, within the held views.</remarks>
+    public static EventList Large(StoreView view, HeldViews held, CreateWatch watch, long revision)
     {
         var events = view.WithoutIndex().Events(revision, revision).Where(watch.Matches).Select(WatchEvents.OfRecord);
         if (!HasPrevKvs(view, watch, revision))
@@ -117,5 +116,6 @@ internal static class WatchHistory
 
     /// <param name="Next">The watcher has no further event below this revision.</param>
     /// <param name="IsAtEvent">Whether it has one at that revision.</param>
-    internal readonly record struct Slice(EventList Events, long Next, bool IsAtEvent);
+    /// <param name="IsAtLargeRevision">Whether that one needs <see cref="Large"/>. There are no events then.</param>
+    internal readonly record struct Slice(EventList Events, long Next, bool IsAtEvent, bool IsAtLargeRevision = false);
 }

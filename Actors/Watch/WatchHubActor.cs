@@ -14,6 +14,7 @@ namespace ActorEtcd.Watch;
 /// AddWatcher        marks the watcher for its history, and from then on for its events
 /// RemoveWatcher     forgets the watcher
 /// AwaitRevision     tells the stream the hub's position, once that has reached the revision
+/// Measure           sent back to one stream at a time, until that sends Measured
 /// ExpireCache       drops the events that nobody has fetched
 /// Terminated        forgets the stream's watchers
 /// </code>
@@ -32,6 +33,9 @@ internal sealed class WatchHubActor : UntypedActor, IWithTimers
     // The streams that have marks in the batch, and those that await a revision.
     private readonly List<HubStream> _marked = [];
     private readonly List<HubStream> _awaiting = [];
+
+    // The first has its turn. Measuring takes a thread for long, and many streams at once would hold up all writes.
+    private readonly Queue<(IActorRef Stream, Measure Turn)> _measuring = [];
     private long _revision;
     private long _lastStream;
     private bool _isTimerSet;
@@ -79,6 +83,8 @@ internal sealed class WatchHubActor : UntypedActor, IWithTimers
             case AddWatcher add: Add(add); break;
             case RemoveWatcher remove: Remove(remove.Watcher); break;
             case AwaitRevision wanted: Await(wanted); break;
+            case Measure measure: AwaitTurn(measure); break;
+            case Measured: EndTurn(Sender); break;
             case OpenWatchStream open: Open(open); break;
             case StoreReplaced replaced: SkipTo(replaced.View.Revision); break;
             case AuthChanged changed: Broadcast(changed); break;
@@ -147,6 +153,32 @@ internal sealed class WatchHubActor : UntypedActor, IWithTimers
                 _groups.Remove(watcher);
             }
         }
+
+        EndTurn(stopped);
+    }
+
+    private void AwaitTurn(Measure measure)
+    {
+        _measuring.Enqueue((Sender, measure));
+        if (_measuring.Count == 1)
+        {
+            Sender.Tell(measure);
+        }
+    }
+
+    private void EndTurn(IActorRef stream)
+    {
+        if (!_measuring.TryPeek(out var first) || !first.Stream.Equals(stream))
+        {
+            return;
+        }
+
+        do
+        {
+            _measuring.Dequeue();
+        }
+        while (_measuring.TryPeek(out first) && !_streams.ContainsKey(first.Stream));
+        first.Stream?.Tell(first.Turn);
     }
 
     private void Await(AwaitRevision wanted)

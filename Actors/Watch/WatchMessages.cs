@@ -48,6 +48,15 @@ internal sealed record RemoveWatcher(Watcher Watcher) : INodeMessage;
 /// <summary>Stream to hub: asks to be woken with a position at or beyond a revision that the store has.</summary>
 internal sealed record AwaitRevision(long Revision) : INodeMessage;
 
+/// <summary>Stream to hub, and back once it is the stream's turn: the watcher is at a large revision.</summary>
+internal sealed record Measure(Watcher Watcher) : INodeMessage;
+
+/// <summary>Stream to hub: ends the turn of <see cref="Measure"/>.</summary>
+internal sealed record Measured : INodeMessage
+{
+    public static readonly Measured Instance = new();
+}
+
 /// <summary>Hub to itself: drops old events from the cache.</summary>
 internal sealed record ExpireCache : INodeMessage
 {

@@ -1,11 +1,12 @@
+using ActorEtcd.Dispatch;
 using ActorEtcd.Store;
 using Akka.Actor;
 
 namespace ActorEtcd.Watch;
 
 /// <summary>
-/// Sends events. A watcher that is behind is in one of the two queues, or waits for a timer. Seeking goes on while the
-/// sink is full, so a watcher waits only at an event of its own, and only the compaction of that cancels it.
+/// Sends events. A watcher that is behind is in one of the two queues, or waits for a timer or the hub. Seeking goes on
+/// while the sink is full, so a watcher waits only at an event of its own, and only the compaction of that cancels it.
 /// </summary>
 internal sealed partial class WatchStreamActor
 {
@@ -30,22 +31,29 @@ internal sealed partial class WatchStreamActor
     private int _behind;
     private int _counted;
 
-    private bool HasTurns => _seeking.Count > 0 || (_due.Count > 0 && !_isPaused);
+    // Whether a Measure is at the hub. Its response will fill the sink, so the other watchers wait already.
+    private bool _awaitsHub;
+
+    private enum Reading { Seek, Send, SendLarge }
+
+    private bool MaySend => !_isPaused && !_awaitsHub;
+
+    private bool HasTurns => _seeking.Count > 0 || (_due.Count > 0 && MaySend);
 
     private void GiveTurns()
     {
         _position = _marks.Take(_follow);
         for (var work = 0; work < WorkMax && HasTurns; work++)
         {
-            if (!_isPaused && _due.TryDequeue(out var watcher) && !watcher.IsEnded && !TrySendCached(watcher))
+            if (MaySend && _due.TryDequeue(out var watcher) && !watcher.IsEnded && !TrySendCached(watcher))
             {
-                ReadStore(watcher, sends: true);
+                ReadStore(watcher, Reading.Send);
                 work += WorkOfStoreTurn;
             }
 
             if (_seeking.TryDequeue(out watcher) && !watcher.IsEnded)
             {
-                ReadStore(watcher, sends: false);
+                ReadStore(watcher, Reading.Seek);
                 work += WorkOfStoreTurn;
             }
         }
@@ -104,7 +112,19 @@ internal sealed partial class WatchStreamActor
         return true;
     }
 
-    private void ReadStore(Watcher watcher, bool sends)
+    private void SendLarge(Watcher watcher)
+    {
+        _awaitsHub = false;
+        if (!watcher.IsEnded)
+        {
+            InlineExecutor.ReleaseWaitingWork();
+            ReadStore(watcher, Reading.SendLarge);
+        }
+
+        _hub.Tell(Measured.Instance);
+    }
+
+    private void ReadStore(Watcher watcher, Reading reading)
     {
         var (view, watch, from) = (_views.Current, watcher.Watch, watcher.NextRevision);
         if (from < view.CompactRevision)
@@ -121,11 +141,21 @@ internal sealed partial class WatchStreamActor
 
         try
         {
-            var room = sends && HasRoom(ResponseBytes) ? ResponseBytes : SmallResponseBytes;
-            var slice = sends
-                ? WatchHistory.Read(view, _views.Held, watch, from, watcher.Until, room)
-                : WatchHistory.Seek(view, watch, from, watcher.Until, watcher.Searched);
-            watcher.Searched = sends ? 0 : watcher.Searched + 1;
+            var slice = reading switch
+            {
+                Reading.Seek => WatchHistory.Seek(view, watch, from, watcher.Until, watcher.Searched),
+                Reading.Send => WatchHistory.Read(
+                    view, watch, from, watcher.Until, HasRoom(ResponseBytes) ? ResponseBytes : SmallResponseBytes),
+                _ => new(WatchHistory.Large(view, _views.Held, watch, from), from + 1, IsAtEvent: false),
+            };
+            watcher.Searched = reading == Reading.Seek ? watcher.Searched + 1 : 0;
+            if (slice.IsAtLargeRevision)
+            {
+                (watcher.NextRevision, _awaitsHub) = (slice.Next, true);
+                _hub.Tell(new Measure(watcher));
+                return;
+            }
+
             if (!slice.Events.IsEmpty)
             {
                 watcher.RetryBudget?.Pass();

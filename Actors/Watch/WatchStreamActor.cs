@@ -11,6 +11,7 @@ namespace ActorEtcd.Watch;
 /// CancelWatch       cancels a watcher; an unknown ID is ignored, as in etcd
 /// Wake              takes the hub's marks, and gives some turns
 /// ReadAgain         retries a watcher that hit a corrupt record or a store without its index
+/// Measure           sends a large revision, in the turn that the hub has given
 /// AuthChanged       cancels the watchers that have lost their permission
 /// SinkDrained       lets the watchers send again
 /// RequestProgress   responds once no watcher is behind; ignored while a start revision lies in the future
@@ -66,6 +67,7 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
             case CreateWatch create: Create(create); break;
             case CancelWatch cancel: Cancel(cancel.WatchId); break;
             case ReadAgain again: _seeking.Enqueue(again.Watcher); break;
+            case Measure turn: SendLarge(turn.Watcher); break;
             case SinkDrained: _isPaused = false; break;
             case RequestProgress: _progressAt = _views.Current.Revision; break;
             case NotifyProgress: _notifyAt = _views.Current.Revision; break;

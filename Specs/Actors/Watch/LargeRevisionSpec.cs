@@ -3,6 +3,7 @@ using ActorEtcd.Specs.Actors.Apply;
 using ActorEtcd.Store;
 using ActorEtcd.Watch;
 using Akka.Actor;
+using Akka.TestKit;
 using Xunit;
 
 namespace ActorEtcd.Specs.Actors.Watch;
@@ -55,6 +56,37 @@ public sealed class LargeRevisionSpec : SteppedWatchSpecBase
         Assert.True(failure is null or EtcdException { Error: EtcdError.Compacted });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Stream_measures_only_after_those_before_it_have_finished_or_stopped(bool stops)
+    {
+        var (first, second) = (AwaitTurn(), AwaitTurn());
+        await first.ExpectMsgAsync<Measure>();
+        Stream.Tell(Watch("k", "l"));
+        Hub.Tell(Publish(new DeleteRangeRequest("k", "l"), AppliedStore.Put("k", "")));
+        Sys.Stop(second);
+        Assert.Empty(RevisionsOf(0));
+
+        first.Send(stops ? first : Hub, stops ? PoisonPill.Instance : Measured.Instance);
+
+        await AwaitTurn().ExpectMsgAsync<Measure>();
+        Assert.Equal([.. Keys.Select(static _ => 3L), 4], RevisionsOf(0));
+    }
+
+    [Fact]
+    public void Watcher_that_is_cancelled_while_it_waits_to_measure_gets_nothing_and_holds_up_no_other()
+    {
+        var first = AwaitTurn();
+        Stream.Tell(Watch("k", "l", start: 2));
+        Stream.Tell(Watch("k", "l", start: 2));
+        Stream.Tell(new CancelWatch(0));
+
+        first.Send(Hub, Measured.Instance);
+
+        Assert.Equal((0, Keys.Length), (RevisionsOf(0).Length, RevisionsOf(1).Length));
+    }
+
     [Fact]
     public void Fragments_are_small_and_only_the_last_ends_the_revision()
     {
@@ -76,5 +108,14 @@ public sealed class LargeRevisionSpec : SteppedWatchSpecBase
 
         Assert.Equal(Keys.Length + 200, RevisionsOf(0).Length);
         Assert.All(Sink.Written, static u => Assert.InRange(u.HeapBytes, 0, 2 * WatchStreamActor.SmallResponseBytes));
+    }
+
+    /// <summary>Another stream that has come to a large revision.</summary>
+    private TestProbe AwaitTurn()
+    {
+        var stream = CreateTestProbe();
+        stream.Send(Hub, new AwaitRevision(0));
+        stream.Send(Hub, new Measure(new Watcher(Watch("k"), number: 1)));
+        return stream;
     }
 }
