@@ -11,6 +11,9 @@ public sealed partial class EtcdCluster
     /// <summary>For faults that take effect at the next request, and not after a timeout.</summary>
     private static readonly TimeSpan RequestFaultDuration = TimeSpan.FromSeconds(3);
 
+    /// <summary>How long a fault of the persistence plug-in waits for the actors' next snapshots.</summary>
+    private static readonly TimeSpan SnapshotWaitMax = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(50);
 
     /// <summary>How long the victims' calls are held apart, before a fault and after it.</summary>
@@ -22,6 +25,10 @@ public sealed partial class EtcdCluster
     /// </summary>
     private static readonly EtcdFault[] FirstFaults =
         [EtcdFault.Delay, EtcdFault.CancelWatches, EtcdFault.DropReplies, EtcdFault.Pause, EtcdFault.Partition];
+
+    /// <summary>An application whose members keep every revision may rely on that.</summary>
+    private bool MayCompact => Members.Any(static member =>
+        member.Node?.Settings.AutoCompaction is { CompactsNearQuota: true } or { HasRetention: true });
 
     /// <summary>
     /// Injects one fault after another, chosen by <see cref="Random"/>. Most hit one instance, or a member and a
@@ -67,6 +74,10 @@ public sealed partial class EtcdCluster
                 timeline.Add(step);
                 await InjectAsync(fault, victims, cancellationToken).ConfigureAwait(false);
                 await CheckAsync(LastAsync(schedule, fault, victims, duration, cancellationToken)).ConfigureAwait(false);
+                if (isAimed && fault == EtcdFault.Kill && MayCompact)
+                {
+                    Array.ForEach(victims, victim => victim.Faults.Requests.History.CompactOnce(NewestRevision));
+                }
 
                 // Applications read their state now, and the store goes on before they act on it.
                 await WithGapsAsync(victims, afterWrites: default, afterReads: GapDuration / 2, first: () =>
@@ -134,23 +145,45 @@ public sealed partial class EtcdCluster
         }
     }
 
+    private static bool Persists(EtcdMember instance) => instance.Faults.JournalTimeout > TimeSpan.Zero;
+
     private static bool HitsRequests(EtcdFault fault)
-        => fault is EtcdFault.DropReplies or EtcdFault.CancelWatches or EtcdFault.Delay;
+        => !TakesOutOfService(fault) && fault is not (EtcdFault.Cut or EtcdFault.FailNode);
+
+    private static bool TakesOutOfService(EtcdFault fault)
+        => fault is EtcdFault.Kill or EtcdFault.Stop or EtcdFault.Pause or EtcdFault.Partition or EtcdFault.Wipe;
+
+    private long NewestRevision() => Members.Max(static member => member.Node?.View.Revision ?? 0);
 
     // A check that was written for the default faults waits for the others to take over from the victims.
-    private static Task LastAsync(
+    private async Task LastAsync(
         EtcdFaultSchedule schedule, EtcdFault fault, EtcdMember[] victims, TimeSpan duration, CancellationToken stop)
     {
-        var victimsKeepServing = fault == EtcdFault.Cut || HitsRequests(fault);
-        return schedule.DuringFault is { } check && !(schedule.HasDefaultFaults && victimsKeepServing) ? check(victims)
-            : victims is [] ? Task.CompletedTask
-            : Task.Delay(duration, stop);
+        if (schedule.DuringFault is { } check && (!schedule.HasDefaultFaults || TakesOutOfService(fault)))
+        {
+            await check(victims).ConfigureAwait(false);
+            return;
+        }
+
+        var begun = TimeProvider.System.GetTimestamp();
+        await Task.Delay(victims is [] ? default : duration, stop).ConfigureAwait(false);
+        while (TimeProvider.System.GetElapsedTime(begun) < SnapshotWaitMax && victims.Any(AwaitsActor))
+        {
+            await Task.Delay(Pause, stop).ConfigureAwait(false);
+        }
+
+        // An entity may have saved its last snapshot at another instance.
+        bool AwaitsActor(EtcdMember victim) => victim.Faults.Persistence.Awaited()
+            .Exists(step => Instances.Any(one => one.Faults.Persistence.HasRun(step)));
     }
 
     private TimeSpan DurationOf(EtcdFault fault, EtcdMember[] victims, bool isAimed) => fault switch
     {
         EtcdFault.Partition when isAimed
             => ApplicationTimeouts.OutageFor(victims, _options.IncludeRemoting, least: FaultDuration),
+        EtcdFault.FailRequests => 2 * RequestFaultDuration,
+        EtcdFault.FailNode => RequestFaultDuration,
+        _ when PersistenceFaults.Includes(fault) && !victims.Any(Persists) => TimeSpan.Zero,
         _ => HitsRequests(fault) ? RequestFaultDuration : FaultDuration,
     };
 
@@ -180,7 +213,7 @@ public sealed partial class EtcdCluster
     private EtcdMember[] AimOutage(EtcdMember leader, EtcdMember[] clients)
     {
         EtcdMember[] usual = [leader, .. clients];
-        return usual.Concat(Instances).FirstOrDefault(static one => one.Faults.JournalTimeout > TimeSpan.Zero) switch
+        return usual.Concat(Instances).FirstOrDefault(Persists) switch
         {
             null => usual,
             { IsClientOnly: true } client => [leader, client],
@@ -197,6 +230,7 @@ public sealed partial class EtcdCluster
         }
 
         return HitsRequests(fault) ? [.. Instances]
+            : fault == EtcdFault.FailNode ? [Pick(Members)]
             : Clients.Count == 0 || random.Next(2) == 0 ? [Pick(Instances)]
             : [Pick(Members), Pick(Clients)];
 
@@ -205,25 +239,30 @@ public sealed partial class EtcdCluster
 
     private Task InjectAsync(EtcdFault fault, EtcdMember[] victims, CancellationToken cancellationToken)
     {
+        Action<EtcdMember>? hit = fault switch
+        {
+            EtcdFault.Pause => static victim => victim.Pause(),
+            EtcdFault.DropReplies => static victim => victim.DropReplies(),
+            EtcdFault.CancelWatches => static victim => victim.CancelWatches(),
+            EtcdFault.FailWatches => static victim => victim.Faults.WatchEnd = EtcdError.WatchCanceled,
+            EtcdFault.FailRequests => static victim => victim.Faults.Requests.IsFlaky = true,
+            EtcdFault.FillStore => static victim => victim.Faults.Requests.IsFull = true,
+            EtcdFault.FailNode => static victim => victim.FailNode(),
+            EtcdFault.Delay => victim => Delay(Latency, victim),
+            EtcdFault.Compact => Compact,
+            _ when PersistenceFaults.Includes(fault) => victim => victim.Faults.Persistence.Begin(fault),
+            _ => null,
+        };
         switch (fault)
         {
+            case var _ when hit is not null:
+                Array.ForEach(victims, hit);
+                return Task.CompletedTask;
             case EtcdFault.Partition:
                 Partition(victims);
                 return Task.CompletedTask;
-            case EtcdFault.Pause:
-                Array.ForEach(victims, static victim => victim.Pause());
-                return Task.CompletedTask;
             case EtcdFault.Cut when victims is [var one, var other]:
                 Cut(one, other);
-                return Task.CompletedTask;
-            case EtcdFault.DropReplies:
-                Array.ForEach(victims, static victim => victim.DropReplies());
-                return Task.CompletedTask;
-            case EtcdFault.CancelWatches:
-                Array.ForEach(victims, static victim => victim.CancelWatches());
-                return Task.CompletedTask;
-            case EtcdFault.Delay:
-                Array.ForEach(victims, victim => Delay(Latency, victim));
                 return Task.CompletedTask;
             case EtcdFault.Stop:
                 return Task.WhenAll(victims.Select(victim => victim.StopAsync(cancellationToken)));
@@ -234,10 +273,20 @@ public sealed partial class EtcdCluster
         }
     }
 
+    private void Compact(EtcdMember victim)
+    {
+        if (MayCompact)
+        {
+            victim.Faults.Requests.History.KeepCompacting(NewestRevision);
+            victim.CancelWatches();
+        }
+    }
+
     // An instance may stop only now, when it learns that it was downed.
     private async Task RecoverAsync(Action throwIfCrashed, CancellationToken cancellationToken)
     {
         var begun = TimeProvider.System.GetTimestamp();
+        await Task.WhenAll(Members.Select(static member => member.EndNodeFailureAsync())).ConfigureAwait(false);
         while (true)
         {
             throwIfCrashed();

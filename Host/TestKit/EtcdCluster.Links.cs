@@ -75,7 +75,7 @@ public sealed partial class EtcdCluster
         foreach (var member in Instances)
         {
             member.HealDisk();
-            member.HealRequests();
+            member.Faults.Heal();
             member.Resume();
         }
     }

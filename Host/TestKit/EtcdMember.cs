@@ -256,7 +256,7 @@ public sealed class EtcdMember
     /// Until <see cref="EtcdCluster.Heal"/>, each of the instance's watches ends with <see cref="EtcdError.Compacted"/>
     /// in place of its next events, as if it had fallen behind. The store keeps its history.
     /// </summary>
-    public void CancelWatches() => Faults.CancelsWatches = true;
+    public void CancelWatches() => Faults.WatchEnd = EtcdError.Compacted;
 
     /// <summary>The member's name.</summary>
     public override string ToString() => Name;
@@ -273,7 +273,10 @@ public sealed class EtcdMember
     /// <param name="name">Null for any lock or election.</param>
     internal bool Holds(Bytes? name) => IsRunning && Faults.Holds(name);
 
-    internal void HealRequests() => (Faults.ReplyLoss, Faults.CancelsWatches) = (0, false);
+    internal void FailNode() => _host?.FailNode();
+
+    /// <summary>Kills the instance unless it has restarted its node, as an orchestrator's health check would.</summary>
+    internal Task EndNodeFailureAsync() => _host?.TryEndNodeFailure() is false ? KillAsync() : Task.CompletedTask;
 
     internal void HealDisk()
     {

@@ -64,6 +64,9 @@ internal sealed class FaultTimeline : IDisposable
             StoreSetback.FailedRequest => ("failed request", "failed requests"),
             StoreSetback.CancelledWatch => ("cancelled watch", "cancelled watches"),
             StoreSetback.LostLease => ("lost lease", "lost leases"),
+            StoreSetback.FailedSnapshot => ("failed snapshot", "failed snapshots"),
+            StoreSetback.FailedDeletion => ("failed deletion", "failed deletions"),
+            StoreSetback.FailedRecovery => ("failed recovery", "failed recoveries"),
             _ => ("failed persist", "failed persists"),
         };
         return $"{count.Value} {(count.Value == 1 ? one : many)}";

@@ -27,6 +27,9 @@ internal sealed class MemberHost
     private bool _isPaused;
     private bool _hasExited;
 
+    /// <summary>A crash is a right response to a failed node, so it counts as an ordinary exit.</summary>
+    private volatile bool _mayCrash;
+
     /// <summary>Creates the actor systems, and starts the host in the background.</summary>
     /// <param name="relays">The connections of a client-only instance; empty for a member.</param>
     /// <param name="exited">Called if the application stops by itself.</param>
@@ -84,6 +87,20 @@ internal sealed class MemberHost
         return StopAsync();
     }
 
+    /// <summary>Does nothing for a client-only instance.</summary>
+    public void FailNode()
+    {
+        _mayCrash = _node is not null;
+        _node?.Runtime.Fail("the test has failed the node");
+    }
+
+    /// <returns>False if the node that <see cref="FailNode"/> has failed has not been restarted.</returns>
+    public bool TryEndNodeFailure()
+    {
+        _mayCrash = _mayCrash && Etcd.Node.IsFaulted;
+        return !_mayCrash;
+    }
+
     /// <summary>Suspends or resumes the application's tasks, and every actor of it and of its node.</summary>
     public void Pause(bool isPaused)
     {
@@ -123,7 +140,7 @@ internal sealed class MemberHost
             if (why is not null && !_stopping.Task.IsCompleted)
             {
                 _hasExited = true;
-                _exited(why());
+                _exited(_mayCrash ? why() with { Exception = null } : why());
             }
 
             _stopping.TrySetResult();

@@ -14,6 +14,9 @@ internal sealed class PauseGate
 
     private TaskCompletionSource? _resumed;
 
+    /// <summary>Whether the calling code is part of an instance, and not of the test.</summary>
+    public static bool IsInInstance => Owner.Value is PauseGate;
+
     /// <summary>A test that calls into the instance it has paused must not wait for its own <c>Resume</c>.</summary>
     public static void ExemptCaller() => Owner.Value ??= Test;
 

@@ -1,5 +1,6 @@
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Messages;
 
 namespace ActorEtcd.TestKit;
 
@@ -12,7 +13,11 @@ internal sealed class StoreFaults(int seed) : IStoreFaults
     private readonly List<Session> _kept = [];
     private Dictionary<StoreSetback, int> _setbacks = [];
 
-    public bool CancelsWatches { get; set; }
+    public RequestFaults Requests { get; } = new(seed);
+
+    public PersistenceFaults Persistence { get; } = new();
+
+    public EtcdError WatchEnd { get; set; }
 
     public double ReplyLoss { get; set; }
 
@@ -32,6 +37,41 @@ internal sealed class StoreFaults(int seed) : IStoreFaults
             {
                 return [.. _kept.Where(static kept => kept.IsActive).Select(static kept => kept.Ttl)];
             }
+        }
+    }
+
+    public void Heal()
+    {
+        (ReplyLoss, WatchEnd) = (0, EtcdError.None);
+        Requests.Heal();
+        Persistence.Begin(fault: null);
+    }
+
+    public ValueTask<OpResult> SendAsync(
+        RequestOp request, Func<RequestOp, CancellationToken, ValueTask<OpResult>> send, CancellationToken stop)
+        => Requests.SendAsync(request, send, stop);
+
+    public Task AdmitGrantAsync(CancellationToken stop) => Requests.AdmitGrantAsync(stop);
+
+    public Task AdmitWatchAsync(long fromRevision, CancellationToken stop)
+        => Requests.AdmitWatchAsync(fromRevision, stop);
+
+    public async Task RunAsync(PersistenceStep kind, string persistenceId, Func<Task> run)
+    {
+        try
+        {
+            await Persistence.RunAsync(kind, persistenceId, run).ConfigureAwait(false);
+        }
+        catch (Exception) when (kind != PersistenceStep.Persist)
+        {
+            // The journal counts failed persists, because its circuit breaker fails some before they get here.
+            Count(kind switch
+            {
+                PersistenceStep.Snapshot => StoreSetback.FailedSnapshot,
+                PersistenceStep.Deletion => StoreSetback.FailedDeletion,
+                _ => StoreSetback.FailedRecovery,
+            });
+            throw;
         }
     }
 

@@ -47,7 +47,10 @@ internal sealed class EtcdJournal : AsyncWriteJournal
     public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
         => _queue.RunAsync(persistenceId, async () =>
         {
-            var head = await _events.FenceAsync(persistenceId, cancellationToken).ConfigureAwait(false);
+            var head = 0L;
+            await _store.RunAsync(PersistenceStep.Recovery, persistenceId, async () =>
+                head = await _events.FenceAsync(persistenceId, cancellationToken).ConfigureAwait(false))
+                .ConfigureAwait(false);
             var known = _ahead.TryGetValue(persistenceId, out var ahead) && ahead.Head == head ? ahead.Snapshots : [];
             if (fromSequenceNr > head)
             {
@@ -150,7 +153,9 @@ internal sealed class EtcdJournal : AsyncWriteJournal
             var writing = Task.CompletedTask;
             try
             {
-                await _breaker.RunAsync(_ => writing = _writer.WriteAsync(batch.Appends, revision)).ConfigureAwait(false);
+                await _breaker.RunAsync(_ => writing = _store.RunAsync(
+                    PersistenceStep.Persist, id, () => _writer.WriteAsync(batch.Appends, revision)))
+                    .ConfigureAwait(false);
                 self.Tell(new Written(request, batch.Rejected, Failure: null));
             }
             catch (Exception failure)
@@ -171,7 +176,8 @@ internal sealed class EtcdJournal : AsyncWriteJournal
         await _breaker.RunAsync(async limit =>
         {
             var (highest, _) = await _queue.RunAsync(fence.Id, () => _events.HeadAsync(fence.Id, limit)).ConfigureAwait(false);
-            await _events.DeleteAsync(fence, request.ToSequenceNr, highest, limit).ConfigureAwait(false);
+            await _store.RunAsync(PersistenceStep.Deletion, fence.Id, () =>
+                _events.DeleteAsync(fence, request.ToSequenceNr, highest, limit)).ConfigureAwait(false);
         }).ConfigureAwait(false);
     }
 

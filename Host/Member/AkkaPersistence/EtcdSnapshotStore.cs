@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Host.Member.AkkaPersistence;
+using ActorEtcd.Host.Member.Api;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Pattern;
@@ -87,7 +88,8 @@ internal sealed class EtcdSnapshotStore : SnapshotStore
         var payload = Payload.Of(_system, snapshot, _store.Settings.Serializer);
         try
         {
-            await _breaker.RunAsync(limit => _queue.RunAsync(fence.Id, () => _snapshots.SaveAsync(fence, metadata, payload, limit))).ConfigureAwait(false);
+            await WriteAsync(PersistenceStep.Snapshot, fence.Id, limit =>
+                _snapshots.SaveAsync(fence, metadata, payload, limit)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OpenCircuitException)
         {
@@ -100,6 +102,10 @@ internal sealed class EtcdSnapshotStore : SnapshotStore
     private async Task DeleteFencedAsync(string id, SnapshotSelectionCriteria criteria)
     {
         var fence = new PurgeFence(_store, id, _revision, Sender.IsAlive);
-        await _breaker.RunAsync(limit => _queue.RunAsync(id, () => _snapshots.DeleteAsync(fence, criteria, limit))).ConfigureAwait(false);
+        await WriteAsync(PersistenceStep.Deletion, id, limit => _snapshots.DeleteAsync(fence, criteria, limit))
+            .ConfigureAwait(false);
     }
+
+    private Task WriteAsync(PersistenceStep step, string id, Func<CancellationToken, Task> write)
+        => _breaker.RunAsync(limit => _queue.RunAsync(id, () => _store.RunAsync(step, id, () => write(limit))));
 }

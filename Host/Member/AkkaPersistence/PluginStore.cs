@@ -38,6 +38,9 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
     /// <summary>The size of the last write, up to that of one request, if it was refused for lack of space; otherwise 0.</summary>
     public long RefusedBytes => Volatile.Read(ref _refusedBytes);
 
+    /// <summary>Exposes a step of a persistent actor to the test kit's faults.</summary>
+    public Task RunAsync(PersistenceStep step, string id, Func<Task> run) => Faults?.RunAsync(step, id, run) ?? run();
+
     public EtcdTransaction Transaction() => _etcd.Transaction();
 
     public Task<EtcdTransactionResult> CommitAsync(EtcdTransaction transaction, CancellationToken cancellationToken)
@@ -192,7 +195,7 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
         {
             return false;
         }
-        catch (Exception failure) when (IsOutage(failure))
+        catch (Exception failure) when (IsOutage(failure) || failure is EtcdException { Error: EtcdError.WatchCanceled })
         {
             await Task.Delay(Retry.Max, _etcd.SessionTime, cancellationToken).ConfigureAwait(false);
             return false;

@@ -44,7 +44,11 @@ internal sealed class BackendStore(
         => (TxnResult)await RetryAsync(request, cancellationToken).ConfigureAwait(false);
 
     public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
-        => telemetry.RunAsync<LeaseGrantResult>("lease_grant", () => new(backend.GrantAsync(ttlSeconds, cancellationToken))).AsTask();
+        => telemetry.RunAsync("lease_grant", async () =>
+        {
+            await (faults?.AdmitGrantAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+            return await backend.GrantAsync(ttlSeconds, cancellationToken).ConfigureAwait(false);
+        }).AsTask();
 
     public ValueTask<int?> CountKeysAsync(LeaseId lease, CancellationToken cancellationToken)
         => telemetry.RunAsync<int?>("lease_ttl", () => new(backend.CountKeysAsync(lease, cancellationToken)));
@@ -70,12 +74,14 @@ internal sealed class BackendStore(
         telemetry.AddWatches(1);
         try
         {
+            await (faults?.AdmitWatchAsync(fromRevision, cancellationToken) ?? Task.CompletedTask)
+                .ConfigureAwait(false);
             await foreach (var changes in backend.WatchAsync(range, fromRevision, withPrevious, cancellationToken).ConfigureAwait(false))
             {
-                if (faults is { CancelsWatches: true })
+                if (faults is { WatchEnd: not EtcdError.None and var end })
                 {
                     faults.Count(StoreSetback.CancelledWatch);
-                    throw new EtcdException(EtcdError.Compacted, "the test has cancelled this watch");
+                    throw new EtcdException(end, "the test has cancelled this watch");
                 }
 
                 telemetry.AddEvents(changes.Count);
@@ -108,6 +114,11 @@ internal sealed class BackendStore(
         {
             // The caller reads again.
         }
+        catch (EtcdException failure) when (failure.Error == EtcdError.WatchCanceled)
+        {
+            // Likewise, but the cause may last.
+            await TimeProvider.System.DelayAsync(Delays.Retry, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private ValueTask<OpResult> GuardAsync(LeaseSweeper sweeper, RequestOp request, CancellationToken cancellationToken)
@@ -118,7 +129,7 @@ internal sealed class BackendStore(
 
     private ValueTask<OpResult> CallAsync(RequestOp request, CancellationToken stop)
         => faults is null ? backend.ExecuteAsync(request, stop) : WithFaultsAsync(
-            backend.ExecuteAsync(request, stop),
+            faults.SendAsync(request, backend.ExecuteAsync, stop),
             isRead: request is RangeRequest || (request is TxnRequest txn && TxnReads.IsReadOnly(txn)),
             stop);
 
@@ -132,7 +143,8 @@ internal sealed class BackendStore(
                 ? throw new EtcdException(EtcdError.TimeoutDueToConnectionLost, "the test has dropped the reply")
                 : result;
         }
-        catch (EtcdException failure) when (backOff is null && failure.IsTransient)
+        catch (EtcdException failure) when (backOff is null
+            && failure is { IsTransient: true } or { Error: EtcdError.NoSpace or EtcdError.Compacted })
         {
             faults!.Count(StoreSetback.FailedRequest);
             throw;

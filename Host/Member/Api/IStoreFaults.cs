@@ -1,12 +1,26 @@
 using ActorEtcd.Concurrency;
+using ActorEtcd.Messages;
 
 namespace ActorEtcd.Host.Member.Api;
 
 /// <summary>The test kit's faults between an application and its store. Thread-safe.</summary>
 internal interface IStoreFaults
 {
-    /// <summary>Whether a watch ends in place of its next events, as if they had been compacted.</summary>
-    bool CancelsWatches { get; }
+    /// <summary>The error with which a watch ends in place of its next events, if any.</summary>
+    EtcdError WatchEnd { get; }
+
+    /// <summary>Sends a request, or fails it and may then send it later.</summary>
+    ValueTask<OpResult> SendAsync(
+        RequestOp request, Func<RequestOp, CancellationToken, ValueTask<OpResult>> send, CancellationToken stop);
+
+    /// <summary>May fail the grant of a lease before it is sent.</summary>
+    Task AdmitGrantAsync(CancellationToken stop);
+
+    /// <summary>May fail a watch before it starts.</summary>
+    Task AdmitWatchAsync(long fromRevision, CancellationToken stop);
+
+    /// <summary>Runs a step of a persistent actor, or fails it before or after its effect.</summary>
+    Task RunAsync(PersistenceStep kind, string persistenceId, Func<Task> run);
 
     /// <summary>Whether the reply to a write that has just been applied is lost.</summary>
     bool DropsReply();

@@ -7,4 +7,7 @@ internal enum StoreSetback
     CancelledWatch,
     LostLease,
     FailedPersist,
+    FailedSnapshot,
+    FailedDeletion,
+    FailedRecovery,
 }

@@ -141,8 +141,11 @@ internal sealed class MemberRuntime : ILaunchOwner, IFatalHandler, IAsyncDisposa
         }
 
         _permanentFailure = $"{message}: {FileFailure.ReasonOf(cause)}";
-        Fail(_launch!, new NodeFailedException(_permanentFailure));
+        Fail(_permanentFailure);
     }
+
+    /// <summary>Stops the current launch, and tells the host that the node has failed.</summary>
+    public void Fail(string reason) => Fail(_launch!, new NodeFailedException(reason));
 
     public void Fail(MemberLaunch launch, Exception failure) => Notify(launch, host =>
     {

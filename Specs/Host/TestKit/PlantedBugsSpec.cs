@@ -103,7 +103,8 @@ public sealed class PlantedBugsSpec(ITestOutputHelper output)
     private static PlantedApplication[] Further() =>
     [
         new HalfTransfer(), new RetriedHalfTransfer(), new SeparateOffset(), new LapsedRegistration(),
-        new StaleRevocation(), new ReadThenWatch(), new EarlyReply(), new MissingSupervisor(),
+        new StaleRevocation(), new ReadThenWatch(), new EarlyReply(), new MissingSupervisor(), new StuckPager(),
+        new EarlyDeletion(), new ForgottenOrders(),
     ];
 
     private IEnumerable<int> Seeds()
