@@ -30,7 +30,14 @@ internal sealed class LinkStream : SequentialStream
         : base(FileAccess.ReadWrite)
     {
         (_connection, _links, _from, _to) = (connection, links, from, to);
-        connection.Socket.SendBufferSize = SendBufferBytes;
+        try
+        {
+            connection.Socket.SendBufferSize = SendBufferBytes;
+        }
+        catch (Exception failure) when (failure is ObjectDisposedException or SocketException)
+        {
+            // The handshake's time limit has just closed the socket, which the first read reports.
+        }
     }
 
     private static TimeSpan Now => TimeProvider.System.GetElapsedTime(0);

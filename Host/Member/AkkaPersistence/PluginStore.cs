@@ -195,7 +195,8 @@ internal class PluginStore(ActorSystem system, PluginSettings settings)
         {
             return false;
         }
-        catch (Exception failure) when (IsOutage(failure) || failure is EtcdException { Error: EtcdError.WatchCanceled })
+        catch (Exception failure) when (IsOutage(failure)
+            || failure is EtcdException { Error: EtcdError.WatchCanceled })
         {
             await Task.Delay(Retry.Max, _etcd.SessionTime, cancellationToken).ConfigureAwait(false);
             return false;
