@@ -236,15 +236,17 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
     /// <returns>The claim, and true if no key of any kind is older.</returns>
     private async Task<(Claim Claim, bool IsFirst)> JoinAsync(PutRequest create, RequestOp[] ifPresent, CancellationToken cancellationToken)
     {
-        var first = One(SortOrder.Ascend);
+        // A new key is first only if it is alone. That spares every member a search of the queue for its oldest key.
+        var any = new RangeRequest { Key = _keys.Start, RangeEnd = _keys.End, Limit = 1 };
         var join = new TxnRequest(
             [new Compare(CompareResult.Equal, CompareTarget.Create, create.Key)],
-            [create, first],
-            [.. ifPresent, new RangeRequest { Key = create.Key }, first]);
+            [create, any],
+            [.. ifPresent, new RangeRequest { Key = create.Key }, One(SortOrder.Ascend)]);
         var joined = await store.TxnAsync(join, cancellationToken).ConfigureAwait(false);
         var created = joined.Succeeded ? joined.Revision : FirstOf(joined.Responses[^2]).CreateRevision;
         var claim = new Claim(store, create.Key, create.Lease, created) { ConfirmedAt = joined.Revision, Queue = name };
-        return (claim, FirstOf(joined.Responses[^1]).CreateRevision == created);
+        var found = (RangeResult)joined.Responses[^1];
+        return (claim, FirstOf(found).CreateRevision == created && (!joined.Succeeded || found.Count == 1));
     }
 
     private RangeRequest One(SortOrder order)

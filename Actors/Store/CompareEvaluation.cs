@@ -48,6 +48,8 @@ internal static class CompareEvaluation
         public bool Holds;
         public bool IsAnyLive;
 
+        public static bool ReadsKeys => false;
+
         public bool Visit(Bytes key, RevisionNode head)
         {
             if (head.At(Revision) is not { IsTombstone: false } node)

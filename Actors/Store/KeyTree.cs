@@ -143,7 +143,7 @@ internal readonly struct KeyTree(TreeNode root, SegmentTable segments, long revi
         {
             if (leaf is not null)
             {
-                if (!visitor.Visit(leaf.Slots[index].Key, HeadOf(leaf, index)))
+                if (!visitor.Visit(TVisitor.ReadsKeys ? leaf.Slots[index].Key : Bytes.Empty, HeadOf(leaf, index)))
                 {
                     return false;
                 }

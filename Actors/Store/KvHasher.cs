@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 
 namespace ActorEtcd.Store;
 
@@ -37,11 +38,13 @@ internal sealed class KvHasher
         keys.Visit(KeyBounds.All, ref collector);
     }
 
+    public static uint OfNoRecords => Crc32C.Compute("key"u8);
+
     /// <exception cref="SegmentCorruptedException">A record is corrupt.</exception>
     public KvHash Run()
     {
-        _old.Sort(static (left, right) => left.Revision.CompareTo(right.Revision));
-        var (crc, bumpedRevision) = (Crc32C.Compute("key"u8), _bumpedRevision);
+        CollectionsMarshal.AsSpan(_old).Sort();
+        var (crc, bumpedRevision) = (OfNoRecords, _bumpedRevision);
         var ahead = new ReadAhead();
         foreach (var old in _old)
         {
@@ -69,7 +72,7 @@ internal sealed class KvHasher
         }
     }
 
-    private static uint Append(uint crc, Revision revision, bool tombstone, ReadOnlySpan<byte> record)
+    public static uint Append(uint crc, Revision revision, bool tombstone, ReadOnlySpan<byte> record)
     {
         Span<byte> key = stackalloc byte[RevisionKeySize + 1];
         BinaryPrimitives.WriteInt64BigEndian(key, revision.Main);
@@ -80,9 +83,11 @@ internal sealed class KvHasher
         return Crc32C.Append(crc, record);
     }
 
-    private readonly record struct Survivor(long Main, int Sub, int Offset, Segment Segment)
+    private readonly record struct Survivor(long Main, int Sub, int Offset, Segment Segment) : IComparable<Survivor>
     {
         public Revision Revision => new(Main, Sub);
+
+        public int CompareTo(Survivor other) => Revision.CompareTo(other.Revision);
     }
 
     private struct KeptCollector : IKeyVisitor
@@ -103,6 +108,8 @@ internal sealed class KvHasher
 
         /// <summary>Whether any key exists at the revision.</summary>
         public bool IsAnyLive;
+
+        public static bool ReadsKeys => false;
 
         public bool Visit(Bytes key, RevisionNode head)
         {

@@ -43,24 +43,33 @@ internal static class RangeEvaluation
             return One(keys, request, revision, currentRevision);
         }
 
-        var collector = new Collector
+        List<RevisionNode> nodes;
+        long count;
+        var more = false;
+        if (FirstByNumber.Serves(request))
         {
-            Nodes = new List<RevisionNode>(range.IsSingle ? 1 : 16),
-            Revision = revision,
-            Limit = CollectionLimit(request, selects),
-        };
-        keys.Visit(range, ref collector, skipsDeleted: true, revision, descends);
-        var nodes = collector.Nodes;
-        var count = collector.IsCut ? Count(keys, range, revision, isLatest) : nodes.Count;
-        var more = collector.IsCut;
-        if (selects)
+            var first = new FirstByNumber(request, revision);
+            keys.Visit(range, ref first, skipsDeleted: true, revision);
+            (nodes, count) = (first.Take(), first.Count);
+        }
+        else
         {
-            nodes = RangeSelection.FilterAndSort(nodes, request);
-            if (request.Limit > 0 && nodes.Count > request.Limit)
+            var collector = new Collector
             {
-                nodes.RemoveRange((int)request.Limit, nodes.Count - (int)request.Limit);
-                more = true;
-            }
+                Nodes = new List<RevisionNode>(range.IsSingle ? 1 : 16),
+                Revision = revision,
+                Limit = CollectionLimit(request, selects),
+            };
+            keys.Visit(range, ref collector, skipsDeleted: true, revision, descends);
+            more = collector.IsCut;
+            count = more ? Count(keys, range, revision, isLatest) : collector.Nodes.Count;
+            nodes = selects ? RangeSelection.FilterAndSort(collector.Nodes, request) : collector.Nodes;
+        }
+
+        if (request.Limit > 0 && nodes.Count > request.Limit)
+        {
+            nodes.RemoveRange((int)request.Limit, nodes.Count - (int)request.Limit);
+            more = true;
         }
 
         return new RangeResult(currentRevision, Records(nodes, request.KeysOnly), more, count);
@@ -131,6 +140,8 @@ internal static class RangeEvaluation
 
         /// <summary>Whether there are keys beyond the limit.</summary>
         public bool IsCut;
+
+        public static bool ReadsKeys => false;
 
         public bool Visit(Bytes key, RevisionNode head)
         {

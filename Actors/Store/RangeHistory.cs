@@ -51,6 +51,8 @@ internal static class RangeHistory
         public long To;
         public long KeysLeft;
 
+        public static bool ReadsKeys => false;
+
         public bool Visit(Bytes key, RevisionNode head)
         {
             for (var node = head.At(To); node is { } change && change.Main >= From; node = change.Prev)

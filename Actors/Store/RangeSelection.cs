@@ -22,7 +22,7 @@ internal static class RangeSelection
         };
     }
 
-    private static bool Passes(RevisionNode node, RangeRequest request)
+    public static bool Passes(RevisionNode node, RangeRequest request)
     {
         if ((request.MaxModRevision != 0 && node.Main > request.MaxModRevision)
             || (request.MinModRevision != 0 && node.Main < request.MinModRevision))
@@ -58,7 +58,7 @@ internal static class RangeSelection
         return [.. sorted.Take(count).Select(place => nodes[place])];
     }
 
-    private static long NumberOf(RevisionNode node, SortTarget target)
+    public static long NumberOf(RevisionNode node, SortTarget target)
     {
         if (target == SortTarget.Mod)
         {

@@ -371,6 +371,8 @@ internal sealed class StoreView
     {
         public long Left;
 
+        public static bool ReadsKeys => false;
+
         public bool Visit(Bytes key, RevisionNode head) => --Left > 0;
     }
 }

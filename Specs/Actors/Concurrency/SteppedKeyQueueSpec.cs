@@ -82,6 +82,20 @@ public sealed class SteppedKeyQueueSpec
         Assert.NotNull(await Queue.WaitForTurnAsync(claim, CancellationToken.None));
     }
 
+    [Theory]
+    [InlineData(0xa, 0xb)]
+    [InlineData(0xb, 0xa)]
+    public async Task Only_the_oldest_key_is_first_at_its_join_and_at_a_repetition(long older, long newer)
+    {
+        List<bool> areFirst = [];
+        foreach (var lease in new[] { older, newer, newer, older })
+        {
+            areFirst.Add((await Queue.JoinAsync(new LeaseId(lease), value: null, CancellationToken.None)).IsFirst);
+        }
+
+        Assert.Equal([true, false, false, true], areFirst);
+    }
+
     [Fact]
     public async Task Attempt_beside_data_is_refused_if_a_contender_joins_after_its_reads()
     {
