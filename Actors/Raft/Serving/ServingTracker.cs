@@ -9,8 +9,10 @@ internal sealed class ServingTracker
 {
     private readonly Lock _gate = new();
     private readonly Pending<bool> _mayPublish = new();
+
+    /// <summary>Each stream waits here. With one shared task, each that leaves would search all others.</summary>
+    private readonly HashSet<TaskCompletionSource> _waiters = [];
     private Pending<bool>? _serves;
-    private TaskCompletionSource _changed = NewSignal();
 
     /// <summary>Replaced under the gate and read without it, so a verdict never mixes two moments.</summary>
     private volatile Known _known = new();
@@ -150,10 +152,30 @@ internal sealed class ServingTracker
     /// <exception cref="EtcdException">The node is stopping and does not serve.</exception>
     public async Task WaitAsync(Func<ServingState, bool> isWanted, CancellationToken cancellationToken)
     {
+        if (!await TryWaitAsync(isWanted, cancellationToken).ConfigureAwait(false))
+        {
+            throw new OperationCanceledException(cancellationToken);
+        }
+    }
+
+    /// <returns>False if the wait was cancelled.</returns>
+    /// <exception cref="EtcdException">The node is stopping and does not serve.</exception>
+    public async Task<bool> TryWaitAsync(Func<ServingState, bool> isWanted, CancellationToken cancellationToken)
+    {
         while (NextChange(isWanted) is { } changed)
         {
-            await changed.WaitAsync(cancellationToken).ConfigureAwait(false);
+            using (cancellationToken.UnsafeRegister(_ => Release(changed), null))
+            {
+                await changed.Task.ConfigureAwait(false);
+            }
+
+            if (cancellationToken.IsCancellationRequested)
+            {
+                return false;
+            }
         }
+
+        return true;
     }
 
     /// <summary>The verdict once it is to serve or will not soon change, or at the timeout.</summary>
@@ -163,11 +185,7 @@ internal sealed class ServingTracker
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(timeout);
-        while (!limit.IsCancellationRequested && NextChange(IsSettled) is { } changed)
-        {
-            await changed.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
+        await TryWaitAsync(IsSettled, limit.Token).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return Verdict(request);
 
@@ -177,15 +195,32 @@ internal sealed class ServingTracker
 
     private static bool IsQuorumDown(RaftState s) => !s.EffectiveVoters.IsQuorum(id => !s.Health.Links.IsDown(id));
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private Task? NextChange(Func<ServingState, bool> isWanted)
+    private TaskCompletionSource? NextChange(Func<ServingState, bool> isWanted)
     {
         lock (_gate)
         {
-            return isWanted(State) ? null
-                : IsClosed && State != ServingState.Serving ? throw new EtcdException(EtcdError.Stopped)
-                : _changed.Task;
+            if (isWanted(State))
+            {
+                return null;
+            }
+
+            if (IsClosed && State != ServingState.Serving)
+            {
+                throw new EtcdException(EtcdError.Stopped);
+            }
+
+            var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _waiters.Add(changed);
+            return changed;
+        }
+    }
+
+    private void Release(TaskCompletionSource waiter)
+    {
+        lock (_gate)
+        {
+            _waiters.Remove(waiter);
+            waiter.TrySetResult();
         }
     }
 
@@ -211,8 +246,12 @@ internal sealed class ServingTracker
 
     private void Signal()
     {
-        _changed.SetResult();
-        _changed = NewSignal();
+        foreach (var waiter in _waiters)
+        {
+            waiter.TrySetResult();
+        }
+
+        _waiters.Clear();
     }
 
     private sealed record Known

@@ -21,12 +21,18 @@ internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, Revision
         var outbox = new WatchOutbox(watcher => hub.Tell(new RejoinWatch(watcher)));
         var stream = new WatchStream(upstream, space, seen, hub, context, outbox, call.Account);
         var sending = SendAsync(outbox, call);
+        call.EndRequestsWhenClientLeaves();
         try
         {
             while (await requests.MoveNextAsync())
             {
                 await outbox.Responses.WaitForCapacityAsync(sending);
                 await share.RunStreamRequestAsync(call, _ => stream.HandleAsync(requests.Current));
+            }
+
+            if (call.HasClientLeft)
+            {
+                return;
             }
 
             // As in etcd, a half-close does not close the stream: events continue until the client disconnects.

@@ -30,6 +30,24 @@ public sealed class ServingVerdictSpec
         Assert.Equal(condition.State == ServingState.Serving, condition.VerdictOn(RequestClass.Local).Serves));
 
     [Fact]
+    public async Task Waiter_that_gives_up_leaves_the_others_waiting()
+    {
+        var member = new ServingTracker().CatchingUp();
+        using var givingUp = new CancellationTokenSource();
+        Func<ServingState, bool> serves = static state => state == ServingState.Serving;
+        var (quiet, loud) = (member.TryWaitAsync(serves, givingUp.Token), member.WaitAsync(serves, givingUp.Token));
+        var patient = member.TryWaitAsync(serves, CancellationToken.None);
+
+        await givingUp.CancelAsync();
+        Assert.False(await quiet.WaitAsync(TimeSpan.FromMinutes(1)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => loud.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.False(patient.IsCompleted);
+
+        member.Published();
+        Assert.True(await patient.WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+
+    [Fact]
     public void Full_disk_makes_a_member_unready_only_while_a_quorum_has_space()
     {
         var member = ServingTrackers.Serving();

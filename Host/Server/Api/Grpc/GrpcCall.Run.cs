@@ -70,7 +70,7 @@ internal sealed partial class GrpcCall
                 await _reader.DrainAsync();
             }
 
-            status = _status;
+            status = HasClientLeft ? StatusOfCancellation() : _status;
         }
         catch (Exception error)
         {
@@ -225,6 +225,9 @@ internal sealed partial class GrpcCall
         }
     }
 
+    private GrpcStatus StatusOfCancellation()
+        => _canceledWith ?? (DeadlinePassed ? GrpcStatus.DeadlineExceeded : GrpcStatus.Canceled);
+
     private GrpcStatus StatusOf(Exception error, ILogger logger)
     {
         switch (error)
@@ -239,7 +242,7 @@ internal sealed partial class GrpcCall
 
             // What Kestrel's body and writer throw once the client has reset the stream or the connection is lost.
             case OperationCanceledException or IOException:
-                return _canceledWith ?? (DeadlinePassed ? GrpcStatus.DeadlineExceeded : GrpcStatus.Canceled);
+                return StatusOfCancellation();
             default:
                 logger.LogError(error, "failed to serve {Method}", _method.Path);
                 return new GrpcStatus(StatusCode.Unknown, $"internal error: {error.GetType().Name}");

@@ -134,6 +134,9 @@ internal sealed partial class GrpcCall : IRemoteCaller
     /// <summary>Set only by the JSON gateway, because all clients of a gRPC proxy share the proxy's key.</summary>
     public ClientKey? JsonClientKey { get; init; }
 
+    /// <summary>See <see cref="EndRequestsWhenClientLeaves"/>.</summary>
+    public bool HasClientLeft => _reader.IsLost;
+
     private bool DeadlinePassed => _deadlineAt != 0 && Environment.TickCount64 >= _deadlineAt;
 
     /// <summary>Awaits a result until the client's deadline. A write also needs the <see cref="Caller"/>, to end with it.</summary>
@@ -176,6 +179,12 @@ internal sealed partial class GrpcCall : IRemoteCaller
         CountReceived(any);
         return new ValueTask<bool>(any);
     }
+
+    /// <summary>
+    /// For a stream that its client normally ends by leaving: a waiting read then returns false, and sets
+    /// <see cref="HasClientLeft"/>. An exception would be thrown again at every await on its way.
+    /// </summary>
+    public void EndRequestsWhenClientLeaves() => _reader.EndsWhenLost = true;
 
     /// <summary>Sets the status that the call returns after its handler. Messages already written are still sent.</summary>
     public void Fail(GrpcStatus status) => _status = status;

@@ -31,6 +31,12 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
 
     public ReadOnlySequence<byte> Payload { get; private set; }
 
+    /// <summary>Whether a read that waits for a client who leaves returns false instead of throwing.</summary>
+    public bool EndsWhenLost { get; set; }
+
+    /// <summary>Whether a read has ended in that way.</summary>
+    public bool IsLost { get; private set; }
+
     /// <param name="deadlineAt">The <see cref="Environment.TickCount64"/> at which waiting for the client ends; 0 for never.</param>
     public void Begin(PipeReader pipe, int maxBytes, bool gzip, long deadlineAt = 0)
     {
@@ -39,7 +45,7 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
         _maxBytes = maxBytes;
         _gzip = gzip;
         _held = false;
-        _ended = false;
+        _ended = EndsWhenLost = IsLost = false;
         _cancel = null;
         Payload = default;
     }
@@ -130,7 +136,18 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
         await using Timer? deadline = CancelAtDeadline();
         while (true)
         {
-            if (TryAccept(await _pipe.ReadAsync()) is { } response)
+            ReadResult result;
+            try
+            {
+                result = await _pipe.ReadAsync();
+            }
+            catch (IOException) when (EndsWhenLost)
+            {
+                IsLost = true;
+                return false;
+            }
+
+            if (TryAccept(result) is { } response)
             {
                 return response;
             }

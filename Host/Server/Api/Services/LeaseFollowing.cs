@@ -27,8 +27,11 @@ internal static class LeaseFollowing
         bool belongsElsewhere;
         do
         {
-            await member.WaitAsync(
-                _ => connection.ShortestLeaseTtl <= TtlMax && !member.Verdict(RequestClass.Read).Serves, ended);
+            if (!await member.TryWaitAsync(
+                _ => connection.ShortestLeaseTtl <= TtlMax && !member.Verdict(RequestClass.Read).Serves, ended))
+            {
+                return;
+            }
 
             // A quorum that returns meanwhile needs time for its election.
             var couldOthersServe = member.MayOthersServe;

@@ -53,6 +53,7 @@ internal sealed class LeaseService(EtcdNode node, ResponseHeaders headers, Servi
         var credentials = CallCredentials.Of(call);
         var responded = Task.FromResult<Exception?>(null);
         using var holder = LeaseLapses.Holder.Of(call);
+        call.EndRequestsWhenClientLeaves();
         try
         {
             for (long count = 1; await requests.MoveNextAsync(); count++)

@@ -200,10 +200,12 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
         Interlocked.Increment(ref _movableWatches);
         try
         {
-            await node.Serving.WaitAsync(
-                _ => node.Serving.Verdict(RequestClass.Read).Refuses || node.Dismisses(RequestClass.Read), ended);
-            Volatile.Write(ref _watchMovedAt, Time.GetTimestamp());
-            call.Cancel(CallOutcomes.TryElsewhere);
+            if (await node.Serving.TryWaitAsync(
+                _ => node.Serving.Verdict(RequestClass.Read).Refuses || node.Dismisses(RequestClass.Read), ended))
+            {
+                Volatile.Write(ref _watchMovedAt, Time.GetTimestamp());
+                call.Cancel(CallOutcomes.TryElsewhere);
+            }
         }
         finally
         {
@@ -217,7 +219,9 @@ internal sealed class ServingGuard(EtcdNode node, IGrpcGuard next) : IGrpcGuard
     // The watch would stay silent until there is space again, whereas etcd's exit moves it.
     private async Task EndWhenFullAsync(GrpcCall call, CancellationToken ended)
     {
-        await node.Serving.WaitAsync(_ => node.Dismisses(RequestClass.Read), ended);
-        call.Cancel(IsGoClient(call) ? CallOutcomes.TryElsewhere : Dismiss(call, isUnprocessed: false));
+        if (await node.Serving.TryWaitAsync(_ => node.Dismisses(RequestClass.Read), ended))
+        {
+            call.Cancel(IsGoClient(call) ? CallOutcomes.TryElsewhere : Dismiss(call, isUnprocessed: false));
+        }
     }
 }

@@ -47,6 +47,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         var (witness, connection) = (call.Witness, call.Connection);
         await using var future = new FutureWatchers(
             () => node.View.Revision, () => witness?.Hindered(connection, FutureWatchers.Error), TimeProvider.System);
+        call.EndRequestsWhenClientLeaves();
         try
         {
             for (var count = 1; await requests.MoveNextAsync(); count++)
@@ -86,6 +87,11 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
                 {
                     await DrainMailboxAsync(stream, call);
                 }
+            }
+
+            if (call.HasClientLeft)
+            {
+                return;
             }
 
             // As in etcd, a half-close does not end the stream: events continue until the client disconnects.
@@ -183,7 +189,8 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         var watchers = 0;
         try
         {
-            while (await sink.WaitAsync(cancellation))
+            using var waking = cancellation.UnsafeRegister(static sink => ((WatchSink)sink!).Complete(), sink);
+            while (await sink.WaitAsync() && !cancellation.IsCancellationRequested)
             {
                 while (sink.TryRead(out var update))
                 {
@@ -221,7 +228,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
                 }
             }
 
-            return End(EtcdErrors.Stopped);
+            return cancellation.IsCancellationRequested || call.HasClientLeft ? null : End(EtcdErrors.Stopped);
         }
         catch (Exception gone) when (gone is OperationCanceledException or IOException)
         {

@@ -78,7 +78,7 @@ internal sealed class WatchSink(Gauge? pendingEvents = null, ClientAccount? acco
     /// <summary>Sets the actor to notify when the queue has drained.</summary>
     public void Attach(IActorRef stream) => _stream = stream;
 
-    public ValueTask<bool> WaitAsync(CancellationToken cancellationToken) => _updates.Reader.WaitToReadAsync(cancellationToken);
+    public ValueTask<bool> WaitAsync() => _updates.Reader.WaitToReadAsync();
 
     /// <summary>Takes the next response. The one before must have been sent.</summary>
     public bool TryRead(out WatchUpdate update)

@@ -35,4 +35,26 @@ public sealed class GrpcFrameReaderSpec
         reader.Release();
         Assert.Equal(3 * Size, charge.Bytes);
     }
+
+    [Fact]
+    public async Task Lost_client_ends_the_requests_only_of_the_call_that_asked_for_that()
+    {
+        var reader = new GrpcFrameReader();
+
+        Assert.False(await ReadUntilLostAsync(endsWhenLost: true));
+        Assert.True(reader.IsLost);
+
+        await Assert.ThrowsAsync<IOException>(() => ReadUntilLostAsync(endsWhenLost: false));
+        Assert.False(reader.IsLost);
+
+        async Task<bool> ReadUntilLostAsync(bool endsWhenLost)
+        {
+            var pipe = new Pipe();
+            reader.Begin(pipe.Reader, Size, gzip: false);
+            reader.EndsWhenLost |= endsWhenLost;
+            var reading = reader.ReadAsync().AsTask();
+            await pipe.Writer.CompleteAsync(new IOException("reset"));
+            return await reading;
+        }
+    }
 }

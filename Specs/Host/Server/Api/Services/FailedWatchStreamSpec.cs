@@ -1,4 +1,7 @@
 using System.Buffers;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Services;
 using ActorEtcd.Host.Server.Observability.Metrics;
 using ActorEtcd.Host.Server.Observability.Usage;
@@ -6,6 +9,7 @@ using ActorEtcd.Specs.Actors.Client;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.Watch;
+using Google.Protobuf;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Server.Api.Services;
@@ -43,6 +47,30 @@ public sealed class FailedWatchStreamSpec : LongTimeoutTestKit
         }
 
         Assert.Equal(status, (await stream.EndAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Stream_whose_client_leaves_stops_its_actor_and_counts_as_cancelled()
+    {
+        var (node, metrics) = (new EdgeNode(TestActor).Node, new WatchMetrics(new MetricRegistry()));
+        var meter = new LoadMeter(static _ => string.Empty, TimeProvider.System, Random.Shared);
+        GrpcMethodTable? table = null;
+        await using var server = await GrpcTestServer.StartAsync(
+            methods => new WatchService(node, new(node), metrics, meter).Register(table = methods));
+        using var client = new GrpcTestClient(server.EndPoint);
+        using var stream = await client.OpenAsync("/etcdserverpb.Watch/Watch");
+        await stream.SendAsync(new WatchRequest { ProgressRequest = new() }.ToByteArray());
+        var actor = CreateTestProbe();
+        (await ExpectMsgAsync<OpenWatchStream>()).Reply.TryComplete(actor);
+        await actor.ExpectMsgAsync<RequestProgress>();
+        await WatchAsync(actor);
+
+        stream.Dispose();
+
+        await ExpectTerminatedAsync(actor);
+        var cancelled = table!.Find("/etcdserverpb.Watch/Watch")!.Handled(StatusCode.Canceled);
+        await AwaitAssertAsync(() => Assert.Equal(1, cancelled.Value));
+        Assert.Equal(0, metrics.Streams.Value);
     }
 
     private sealed class UnreadableRecord(Exception failure) : MemoryManager<byte>

@@ -36,7 +36,7 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
         }
 
         Assert.Equal(written, read);
-        Assert.False(_sink.WaitAsync(CancellationToken.None).AsTask().WaitAsync(WaitTimeout).GetAwaiter().GetResult());
+        Assert.False(_sink.WaitAsync().AsTask().WaitAsync(WaitTimeout).GetAwaiter().GetResult());
         ExpectNoMsg(TimeSpan.FromMilliseconds(30));
     }
 
@@ -146,7 +146,7 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
     {
         await Task.Yield();
         int read = 0;
-        while (await _sink.WaitAsync(CancellationToken.None))
+        while (await _sink.WaitAsync())
         {
             while (_sink.TryRead(out _))
             {
