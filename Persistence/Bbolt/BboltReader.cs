@@ -61,15 +61,17 @@ internal sealed class BboltReader : IDisposable
     }
 
     /// <summary>The bucket's items in key order, validated as they are read; empty if the bucket does not exist.</summary>
+    /// <param name="bucket">The bucket's name.</param>
+    /// <param name="reusesMemory">Whether the next item may overwrite the bytes of this one.</param>
     /// <exception cref="BboltCorruptedException">A page is corrupt.</exception>
-    public IEnumerable<BboltItem> Items(string bucket)
+    public IEnumerable<BboltItem> Items(string bucket, bool reusesMemory = false)
     {
         if (!_buckets.TryGetValue(bucket, out var root))
         {
             yield break;
         }
 
-        foreach (var (page, index) in Walk(root.Inline ?? ReadPage(root.Page, from: 0)))
+        foreach (var (page, index) in Walk(root.Inline ?? ReadRoot(root.Page), reusesMemory))
         {
             if (page.IsBucket(index))
             {
@@ -99,8 +101,9 @@ internal sealed class BboltReader : IDisposable
 
     private BboltMeta ReadMeta()
     {
-        var start = ReadBytes(0, (int)Math.Min(_fileLength, BboltMeta.SearchLength));
-        var meta = BboltMeta.Find(start)
+        byte[] buffer = [];
+        var start = ReadBytes(0, (int)Math.Min(_fileLength, BboltMeta.SearchLength), ref buffer);
+        var meta = BboltMeta.Find(start.Span)
             ?? throw Corrupted(0, "both meta pages are invalid; this may not be a bbolt database");
         if (meta.Pages < BboltFormat.MetaPages + 1 || meta.Pages > (ulong)(_fileLength / meta.PageSize))
         {
@@ -114,7 +117,7 @@ internal sealed class BboltReader : IDisposable
 
     private void ReadBuckets()
     {
-        foreach (var (page, index) in Walk(ReadPage(_meta.RootPage, from: 0)))
+        foreach (var (page, index) in Walk(ReadRoot(_meta.RootPage), reusesMemory: false))
         {
             if (!page.IsBucket(index))
             {
@@ -144,44 +147,47 @@ internal sealed class BboltReader : IDisposable
     }
 
     /// <summary>Enumerates all leaf elements below a page. Keys must increase strictly, which also detects cycles.</summary>
-    private IEnumerable<(BboltPage Page, int Index)> Walk(BboltPage root)
+    private IEnumerable<(BboltPage Page, int Index)> Walk(BboltPage root, bool reusesMemory)
     {
         var path = new Stack<(BboltPage Page, int Next)>();
         path.Push((root, 0));
         ReadOnlyMemory<byte>? previous = null;
+        byte[] buffer = [];
         while (path.TryPop(out var top))
         {
-            if (top.Next == top.Page.Count)
+            var (page, next) = top;
+            if (page.IsLeaf)
             {
-                continue;
-            }
+                for (var index = 0; index < page.Count; index++)
+                {
+                    var key = page.Key(index);
+                    if (previous is { } before && before.Span.SequenceCompareTo(key.Span) >= 0)
+                    {
+                        throw Corrupted(page.Offset, $"key {index} of the page is out of order");
+                    }
 
-            path.Push((top.Page, top.Next + 1));
-            if (!top.Page.IsLeaf)
+                    // The next leaf may overwrite this one.
+                    previous = index == page.Count - 1 ? key.ToArray() : key;
+                    yield return (page, index);
+                }
+            }
+            else if (next < page.Count)
             {
-                path.Push((ReadChild(top.Page, top.Next, path.Count), 0));
-                continue;
+                buffer = reusesMemory ? buffer : [];
+                path.Push((page, next + 1));
+                path.Push((ReadChild(page, next, path.Count, ref buffer), 0));
             }
-
-            var key = top.Page.Key(top.Next);
-            if (previous is { } before && before.Span.SequenceCompareTo(key.Span) >= 0)
-            {
-                throw Corrupted(top.Page.Offset, $"key {top.Next} of the page is out of order");
-            }
-
-            previous = key;
-            yield return (top.Page, top.Next);
         }
     }
 
-    private BboltPage ReadChild(BboltPage parent, int index, int depth)
+    private BboltPage ReadChild(BboltPage parent, int index, int depth, ref byte[] buffer)
     {
         if (depth >= DepthMax)
         {
             throw Corrupted(parent.Offset, $"the tree is too deep: {depth} levels");
         }
 
-        var child = ReadPage(parent.Child(index), parent.Offset);
+        var child = ReadPage(parent.Child(index), parent.Offset, ref buffer);
         if (child.Count == 0 || child.Key(0).Span.SequenceCompareTo(parent.Key(index).Span) < 0)
         {
             throw Corrupted(child.Offset, $"the page does not match element {index} of its parent branch at {parent.Offset}");
@@ -190,7 +196,14 @@ internal sealed class BboltReader : IDisposable
         return child;
     }
 
-    private BboltPage ReadPage(ulong id, long from)
+    private BboltPage ReadRoot(ulong id)
+    {
+        byte[] buffer = [];
+        return ReadPage(id, from: 0, ref buffer);
+    }
+
+    // Only a leaf stays in the buffer, because a branch is needed while its children are read.
+    private BboltPage ReadPage(ulong id, long from, ref byte[] buffer)
     {
         if (id < BboltFormat.MetaPages || id >= _meta.Pages)
         {
@@ -198,31 +211,32 @@ internal sealed class BboltReader : IDisposable
         }
 
         var offset = (long)id * _meta.PageSize;
-        var bytes = ReadBytes(offset, _meta.PageSize);
-        var ownId = BinaryPrimitives.ReadUInt64LittleEndian(bytes);
-        var overflow = BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(12));
+        var bytes = ReadBytes(offset, _meta.PageSize, ref buffer);
+        var ownId = BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span);
+        var overflow = BinaryPrimitives.ReadUInt32LittleEndian(bytes.Span[12..]);
         if (ownId != id)
         {
             throw Corrupted(offset, $"page {id} has the id {ownId} in its header");
         }
 
         var length = (1L + overflow) * _meta.PageSize;
-        var isLeaf = BinaryPrimitives.ReadUInt16LittleEndian(bytes.AsSpan(8)) == BboltFormat.LeafFlag;
+        var isLeaf = BinaryPrimitives.ReadUInt16LittleEndian(bytes.Span[8..]) == BboltFormat.LeafFlag;
         if (overflow >= _meta.Pages - id || length > (isLeaf ? LeafBytesMax : BranchBytesMax))
         {
             throw Corrupted(offset, $"page {id} has {overflow} overflow pages, but the file has {_meta.Pages} pages");
         }
 
-        return BboltPage.Parse(_path, offset, overflow == 0 ? bytes : ReadBytes(offset, (int)length));
+        bytes = overflow == 0 ? bytes : ReadBytes(offset, (int)length, ref buffer);
+        return BboltPage.Parse(_path, offset, isLeaf ? bytes : bytes.ToArray());
     }
 
-    private byte[] ReadBytes(long offset, int length)
+    private ReadOnlyMemory<byte> ReadBytes(long offset, int length, ref byte[] buffer)
     {
-        var bytes = new byte[length];
+        buffer = buffer.Length < length ? new byte[length] : buffer;
         var read = 0;
         while (read < length)
         {
-            var count = RandomAccess.Read(_handle, bytes.AsSpan(read), offset + read);
+            var count = RandomAccess.Read(_handle, buffer.AsSpan(read..length), offset + read);
             if (count == 0)
             {
                 throw Corrupted(offset + read, "the file ends inside a page");
@@ -231,7 +245,7 @@ internal sealed class BboltReader : IDisposable
             read += count;
         }
 
-        return bytes;
+        return buffer.AsMemory(0, length);
     }
 
     private BboltCorruptedException Corrupted(long offset, string reason) => new(_path, offset, reason);

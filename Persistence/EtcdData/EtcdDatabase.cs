@@ -113,11 +113,12 @@ internal sealed class EtcdDatabase : IDisposable
     /// The validated records in revision order, including those that a compaction has yet to remove. It skips the keyless
     /// marker that etcd's restore writes to bump the revision.
     /// </summary>
+    /// <param name="reusesMemory">Whether the next record may overwrite the bytes of this one.</param>
     /// <exception cref="BboltCorruptedException">A page or a record is corrupt.</exception>
-    public IEnumerable<StoreRecord> Records()
+    public IEnumerable<StoreRecord> Records(bool reusesMemory = false)
     {
         Revision previous = default;
-        foreach (var item in _reader.Items(EtcdSchema.Key))
+        foreach (var item in _reader.Items(EtcdSchema.Key, reusesMemory))
         {
             if (!EtcdSchema.TryParseRevision(item.Key.Span, out var revision, out var isTombstone) || revision.Sub > int.MaxValue)
             {

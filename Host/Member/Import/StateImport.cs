@@ -21,7 +21,7 @@ internal sealed class StateImport(ISegmentStorage storage, Action<string> progre
 
     public Applier Load(EtcdDatabase database, MemberTable members, V2State v2)
     {
-        var store = Copy(database.Records()).Complete(database.Revision, database.CompactRevision);
+        var store = Copy(database.Records(reusesMemory: true)).Complete(database.Revision, database.CompactRevision);
         var state = new ReplicatedState(members, database.Leases, database.Alarms) { Auth = database.Auth, V2 = v2 };
         return Open(store, state, RaftConfiguration.Empty);
     }

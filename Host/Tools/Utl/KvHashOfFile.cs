@@ -4,25 +4,31 @@ using ActorEtcd.Store;
 
 namespace ActorEtcd.Host.Tools.Utl;
 
-/// <summary>HashKV of a database file, computed over the same store that a server would serve it from.</summary>
+/// <summary>The HashKV that a server would report for a database file. It holds the keys, but no values.</summary>
 internal static class KvHashOfFile
 {
-    /// <summary>Most files are far smaller than a segment of a server.</summary>
-    private const int SegmentCapacity = 4 * 1024 * 1024;
-
     /// <exception cref="EtcdException">The revision is compacted or in the future.</exception>
     public static KvHash Of(EtcdDatabase database, long revision)
     {
-        var storage = new MemorySegmentStorage();
-        var settings = new StoreSettings { SegmentCapacity = SegmentCapacity };
-        var import = new StoreImport(storage, settings);
-        foreach (var record in database.Records())
+        var kept = new LiveKeys(database, revision <= 0 ? long.MaxValue : revision);
+        var (compacted, hashed) = (database.CompactRevision, revision <= 0 ? database.Revision : revision);
+        if (hashed > database.Revision || hashed < compacted)
         {
-            import.Add(record);
+            throw new EtcdException(hashed < compacted ? EtcdError.Compacted : EtcdError.FutureRev);
         }
 
-        var manifest = import.Complete(database.Revision, database.CompactRevision);
-        return MvccStore.Recover(storage, NoLeases.Instance, settings, manifest, appliedIndex: 0, appliedTerm: 0).View.HashKv(revision);
+        // etcd skips compacted revisions only if the set of revisions to keep is not empty.
+        kept = kept.Count > 0 ? kept : new LiveKeys(database, compacted);
+        var hash = KvHasher.OfNoRecords;
+        foreach (var record in database.Records(reusesMemory: true).TakeWhile(record => record.Revision.Main <= hashed))
+        {
+            if (record.Revision.Main > compacted || kept.PutOf(record.Key) == record.Revision)
+            {
+                hash = KvHasher.Append(hash, record.Revision, record.IsTombstone, record.Record.Span);
+            }
+        }
+
+        return new KvHash(hash, compacted, hashed);
     }
 
     public static IReadOnlyList<UtlField> Fields(KvHash hash) =>
@@ -31,12 +37,4 @@ internal static class KvHashOfFile
         new("hash revision", "Hash revision", "hashRevision", hash.HashRevision),
         new("compact revision", "Compact revision", "compactRevision", hash.CompactRevision),
     ];
-
-    /// <summary>Never queried, because nothing is written.</summary>
-    private sealed class NoLeases : ILeaseSet
-    {
-        public static readonly NoLeases Instance = new();
-
-        public bool Exists(LeaseId lease) => false;
-    }
 }

@@ -21,7 +21,7 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long TotalKeys, 
         foreach (var bucket in buckets.Buckets)
         {
             hash = Crc32C.Append(hash, System.Text.Encoding.UTF8.GetBytes(bucket));
-            foreach (var item in buckets.Items(bucket))
+            foreach (var item in buckets.Items(bucket, reusesMemory: true))
             {
                 hash = Crc32C.Append(hash, item.Key.Span);
                 hash = Crc32C.Append(hash, item.Value.Span);
@@ -30,7 +30,7 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long TotalKeys, 
         }
 
         var isVersioned = asVersion is null ? database.StorageVersion is not null : asVersion >= VersionedSince;
-        var keys = CountKeys(database);
+        var keys = new LiveKeys(database, long.MaxValue).Count;
 
         // After a bump or a compaction, no record may have the store's revision.
         var revision = Math.Max(database.LastRevision, database.CompactRevision);
@@ -48,23 +48,5 @@ internal sealed record SnapshotStatus(uint Hash, long Revision, long TotalKeys, 
             new("total size", "Size", "totalSize", TotalSize, UtlOutput.Bytes(TotalSize)),
         ];
         return IsVersioned ? [.. fields, new UtlField("version", "Version", "version", Version)] : fields;
-    }
-
-    private static int CountKeys(EtcdDatabase database)
-    {
-        var keys = new HashSet<Bytes>();
-        foreach (var record in database.Records())
-        {
-            if (record.IsTombstone)
-            {
-                keys.Remove(record.Key.ToArray());
-            }
-            else
-            {
-                keys.Add(record.Key.ToArray());
-            }
-        }
-
-        return keys.Count;
     }
 }

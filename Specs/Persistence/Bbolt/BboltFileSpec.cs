@@ -37,7 +37,8 @@ public sealed class BboltFileSpec : IDisposable
         Write([new("many", items), new("few", few), new("empty", [])]);
         using var reader = BboltReader.Open(File);
         Assert.Equal(["empty", "few", "many"], reader.Buckets);
-        AssertSame(items, reader.Items("many"));
+        AssertSame(items, [.. reader.Items("many")]);
+        AssertSame(items, reader.Items("many", reusesMemory: true));
         AssertSame(few, reader.Items("few"));
         Assert.Empty(reader.Items("empty"));
         Assert.Equal(new FileInfo(File).Length, reader.Length);
@@ -49,7 +50,8 @@ public sealed class BboltFileSpec : IDisposable
         BboltItem[] items = [Item("a", 10), Item("b", 3_000_000), Item("c", 4064), Item("d", 4065), Item("e", 0)];
         Write([new("bucket", items)]);
         using var reader = BboltReader.Open(File);
-        AssertSame(items, reader.Items("bucket"));
+        AssertSame(items, [.. reader.Items("bucket")]);
+        AssertSame(items, reader.Items("bucket", reusesMemory: true));
     }
 
     [Theory]
