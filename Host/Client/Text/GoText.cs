@@ -18,7 +18,7 @@ internal static class GoText
         {
             if (Rune.DecodeFromUtf8(bytes, out var rune, out int used) != System.Buffers.OperationStatus.Done)
             {
-                quoted.Append(CultureInfo.InvariantCulture, $"\\x{bytes[0]:x2}");
+                AppendEscaped(quoted, bytes[0]);
                 bytes = bytes[1..];
                 continue;
             }
@@ -140,6 +140,12 @@ internal static class GoText
         _ => int.MaxValue,
     };
 
+    private static void AppendEscaped(StringBuilder quoted, int octet)
+    {
+        const string Digits = "0123456789abcdef";
+        quoted.Append('\\').Append('x').Append(Digits[octet >> 4]).Append(Digits[octet & 15]);
+    }
+
     private static void AppendRune(StringBuilder quoted, Rune rune)
     {
         switch (rune.Value)
@@ -151,7 +157,7 @@ internal static class GoText
                 quoted.Append('\\').Append("abtnvfr"[rune.Value - '\a']);
                 return;
             case < ' ' or 0x7f:
-                quoted.Append(CultureInfo.InvariantCulture, $"\\x{rune.Value:x2}");
+                AppendEscaped(quoted, rune.Value);
                 return;
         }
 

@@ -46,6 +46,13 @@ internal sealed class CtlWriter
 
         lock (_gate)
         {
+            if (bytes.Length >= FlushAt)
+            {
+                FlushLocked();
+                _stream.Write(bytes);
+                return;
+            }
+
             bytes.CopyTo(Reserve(bytes.Length));
             _count += bytes.Length;
         }

@@ -8,7 +8,7 @@ internal sealed class JsonPrinter(PrinterOptions options) : CtlPrinter("json", o
 {
     public override void Print(object response, params string[] details)
     {
-        var json = new JsonText().Begin();
+        var json = new JsonText(Out).Begin();
         switch (response)
         {
             case RangeResponse or PutResponse or DeleteRangeResponse or TxnResponse:
@@ -37,7 +37,7 @@ internal sealed class JsonPrinter(PrinterOptions options) : CtlPrinter("json", o
                 break;
         }
 
-        Line(json.End());
+        json.End().EndLine();
     }
 
     public override void Health(IReadOnlyList<EndpointHealth> endpoints)

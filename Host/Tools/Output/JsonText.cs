@@ -10,8 +10,11 @@ namespace ActorEtcd.Host.Tools.Output;
 /// Writes JSON as Go's encoder does for etcd messages: no whitespace, fields in declaration order, zero values omitted by default and
 /// bytes in base64.
 /// </summary>
-internal sealed class JsonText
+/// <param name="output">Receives a long text in pieces, and the rest at <see cref="EndLine"/>; null to keep it.</param>
+internal sealed class JsonText(CtlWriter? output = null)
 {
+    private const int PieceBytes = 64 << 10;
+
     private readonly ArrayBufferWriter<byte> _bytes = new();
 
     // A directory of v2 can be nested to any depth.
@@ -22,19 +25,19 @@ internal sealed class JsonText
     public JsonText End() => Write(null, static json => json.WriteEndObject());
 
     public JsonText Field(string name, long value, bool always = false)
-        => value == 0 && !always ? this : Write(name, json => json.WriteNumberValue(value));
+        => value == 0 && !always ? this : Write(name, value, static (json, value) => json.WriteNumberValue(value));
 
     public JsonText Field(string name, ulong value, bool always = false)
-        => value == 0 && !always ? this : Write(name, json => json.WriteNumberValue(value));
+        => value == 0 && !always ? this : Write(name, value, static (json, value) => json.WriteNumberValue(value));
 
     public JsonText Field(string name, bool value, bool always = false)
-        => !value && !always ? this : Write(name, json => json.WriteBooleanValue(value));
+        => !value && !always ? this : Write(name, value, static (json, value) => json.WriteBooleanValue(value));
 
     public JsonText Field(string name, string value, bool always = false)
         => value.Length == 0 && !always ? this : Raw(name, Quoted(value));
 
     public JsonText Field(string name, ByteString value)
-        => value.IsEmpty ? this : Write(name, json => json.WriteBase64StringValue(value.Span));
+        => value.IsEmpty ? this : Write(name, value, static (json, value) => json.WriteBase64StringValue(value.Span));
 
     public JsonText Field(string name, IEnumerable<string> values)
         => List(name, [.. values], static (JsonText json, string value) => json.Raw(null, Quoted(value)));
@@ -54,6 +57,10 @@ internal sealed class JsonText
         foreach (var item in items)
         {
             write(this, item);
+            if (_bytes.WrittenCount + Json.BytesPending >= PieceBytes)
+            {
+                PassOn();
+            }
         }
 
         return Write(null, static json => json.WriteEndArray());
@@ -61,6 +68,12 @@ internal sealed class JsonText
 
     public JsonText Raw(string? name, string text)
         => Write(name, json => json.WriteRawValue(Encoding.UTF8.GetBytes(text), skipInputValidation: true));
+
+    public void EndLine()
+    {
+        PassOn();
+        output?.Write("\n"u8);
+    }
 
     public override string ToString()
     {
@@ -71,14 +84,27 @@ internal sealed class JsonText
     /// <summary>No encoder of .NET escapes the same characters as Go.</summary>
     public static string Quoted(string value) => V2Json.Text(value);
 
-    private JsonText Write(string? name, Action<Utf8JsonWriter> value)
+    private void PassOn()
+    {
+        if (output is not null)
+        {
+            Json.Flush();
+            output.Write(_bytes.WrittenSpan);
+            _bytes.ResetWrittenCount();
+        }
+    }
+
+    private JsonText Write(string? name, Action<Utf8JsonWriter> write)
+        => Write(name, write, static (json, write) => write(json));
+
+    private JsonText Write<T>(string? name, T value, Action<Utf8JsonWriter, T> write)
     {
         if (name is not null)
         {
             Json.WritePropertyName(name);
         }
 
-        value(Json);
+        write(Json, value);
         return this;
     }
 }
