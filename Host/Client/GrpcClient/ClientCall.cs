@@ -60,14 +60,8 @@ internal abstract class ClientCall : IHeaderReceiver
 
     public IReadOnlyList<KeyValuePair<string, string>>? Metadata { get; set; }
 
-    /// <summary>True while received bytes are credited to the server only when the application has read them.</summary>
-    public abstract bool CreditsOnRead { get; }
-
-    /// <summary>
-    /// Bytes of the current message that were credited before it was complete. A message larger than the window could otherwise never
-    /// arrive.
-    /// </summary>
-    protected int CreditedEarly { get; set; }
+    /// <summary>Null if received bytes are credited to the server at once.</summary>
+    public virtual ReadCredit? ReadCredit => null;
 
     /// <summary>Bytes received since the last credit of this stream.</summary>
     public int Uncredited { get; set; }
@@ -121,20 +115,6 @@ internal abstract class ClientCall : IHeaderReceiver
         }
     }
 
-    /// <summary>The bytes to credit immediately for a message that may exceed the window; otherwise 0.</summary>
-    public int TakeEarlyCredit()
-    {
-        if (_partialCount < MessageHeaderSize
-            || BinaryPrimitives.ReadUInt32BigEndian(_partial.AsSpan(1)) < Connection.Options.StreamWindowBytes / 2)
-        {
-            return 0;
-        }
-
-        int credit = _partialCount - CreditedEarly;
-        CreditedEarly = _partialCount;
-        return credit;
-    }
-
     /// <summary>The server's status once its last frame has arrived, or null for OK.</summary>
     public GrpcCallException? EndStatus()
     {
@@ -182,7 +162,6 @@ internal abstract class ClientCall : IHeaderReceiver
         Ended = false;
         HalfClosed = false;
         Uncredited = 0;
-        CreditedEarly = 0;
     }
 
     private static StatusCode CodeOfHttp(int status)

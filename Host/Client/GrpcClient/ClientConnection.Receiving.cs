@@ -121,7 +121,7 @@ internal sealed partial class ClientConnection
         }
 
         ReadOnlySpan<byte> data = frame.Content;
-        int uncounted = call.CreditsOnRead ? frame.Payload.Length - data.Length : frame.Payload.Length;
+        int uncounted = frame.Payload.Length - (call.ReadCredit is null ? 0 : data.Length);
         bool ends = (frame.Flags & Frames.EndStream) != 0;
         if (uncounted > 0 && !ends)
         {
@@ -148,7 +148,7 @@ internal sealed partial class ClientConnection
         {
             End(call, call.EndStatus());
         }
-        else if (call.CreditsOnRead && call.TakeEarlyCredit() is > 0 and var early)
+        else if (call.ReadCredit?.OnData(data.Length) is > 0 and var early)
         {
             Credit(call, early);
         }

@@ -41,7 +41,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IAsyncDisposable
         {
             if (_call.Received.TryRead(out (TResponse Message, int Size) next))
             {
-                _call.Connection.Credit(_call, next.Size);
+                _call.Connection.Credit(_call, _call.ReadCredit.OnRead(next.Size));
                 return (true, next.Message);
             }
         }

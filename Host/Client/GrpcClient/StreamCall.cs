@@ -20,14 +20,14 @@ internal sealed class StreamCall<TRequest, TResponse> : ClientCall
         });
     }
 
-    public override bool CreditsOnRead => true;
+    public override ReadCredit ReadCredit { get; } = new();
 
     public ChannelReader<(TResponse Message, int Size)> Received => _received.Reader;
 
     protected override void OnMessage(ReadOnlySpan<byte> message)
     {
-        _received.Writer.TryWrite((_method.Parse(message), message.Length + 5 - CreditedEarly));
-        CreditedEarly = 0;
+        ReadCredit.OnMessage();
+        _received.Writer.TryWrite((_method.Parse(message), message.Length + 5));
     }
 
     protected override void OnCompleted(Exception? failure)

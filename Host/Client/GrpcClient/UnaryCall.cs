@@ -24,8 +24,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
     /// </summary>
     public bool Reusable { get; set; } = true;
 
-    public override bool CreditsOnRead => false;
-
     public ValueTask<TResponse> Task => new(this, _source.Version);
 
     public TResponse GetResult(short token)

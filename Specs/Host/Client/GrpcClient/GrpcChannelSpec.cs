@@ -200,6 +200,39 @@ public sealed class GrpcChannelSpec
     }
 
     [Fact]
+    public async Task Slow_reader_of_large_messages_is_sent_only_a_window_and_one_message_ahead()
+    {
+        const int Messages = 12;
+        var parsed = 0;
+        var counted = new GrpcMethod<ReadOnlyMemory<byte>, int>(
+            Echo.Path, Echo.Size, Echo.Write, _ => Interlocked.Increment(ref parsed));
+        await using EchoServer server = await EchoServer.StartAsync();
+        await using GrpcChannel channel = await GrpcChannel.ConnectAsync(
+            "127.0.0.1", server.Port, new GrpcChannelOptions { StreamWindowBytes = 60_000 });
+        await using var slow = channel.Duplex(counted);
+        Task writing = Task.Run(async () =>
+        {
+            for (int i = 0; i < Messages; i++)
+            {
+                await slow.WriteAsync(new byte[33_000]);
+            }
+        });
+
+        for (int read = 1; read <= Messages; read++)
+        {
+            Assert.Equal(read, await slow.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60)));
+            for (int pause = 0; pause < 20; pause++)
+            {
+                await channel.UnaryAsync(Echo, new byte[1], TimeSpan.FromSeconds(60));
+            }
+
+            Assert.InRange(Volatile.Read(ref parsed) - read, 0, 3);
+        }
+
+        await writing;
+    }
+
+    [Fact]
     public async Task Reset_stream_fails_its_call_only()
     {
         await using EchoServer server = await EchoServer.StartAsync();
