@@ -222,7 +222,8 @@ internal sealed class GrpcFrameReader(BufferCharge? charge = null)
 
     private void Reserve(long length, long buffered)
     {
-        if (charge?.TryAdmitRequest(length, buffered) == false)
+        // The body has a charge of its own, for a buffer of up to twice its bytes.
+        if (charge?.TryAdmitRequest(length, 2 * buffered) == false)
         {
             throw EtcdErrors.TooManyRequests.ToException();
         }

@@ -36,7 +36,7 @@ internal sealed class BufferCharge(ClientAccount? account)
 
     /// <summary>Like <see cref="TrySet"/>, for a request that is refused otherwise.</summary>
     /// <param name="bytes">The size of the request on the wire. It is copied when it is parsed, proposed and logged.</param>
-    /// <param name="buffered">How much of it lies in a buffer that has a charge of its own.</param>
+    /// <param name="buffered">How much of its copies is in a buffer that has a charge of its own.</param>
     public bool TryAdmitRequest(long bytes, long buffered = 0)
     {
         if (TrySet((bytes * ClientBudgets.RequestCopies) - buffered))
