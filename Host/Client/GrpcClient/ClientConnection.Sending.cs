@@ -88,7 +88,8 @@ internal sealed partial class ClientConnection
     private static byte[] Frame<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request)
     {
         int size = method.Size(request);
-        var framed = new byte[MessageHeaderSize + size];
+        var framed = HeapLimit.NewBytes(MessageHeaderSize + size);
+        framed[0] = 0;
         BinaryPrimitives.WriteInt32BigEndian(framed.AsSpan(1), size);
         method.Write(request, framed.AsSpan(MessageHeaderSize));
         return framed;

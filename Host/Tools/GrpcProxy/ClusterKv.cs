@@ -18,20 +18,20 @@ internal sealed class ClusterKv(Upstream upstream, KeyNamespace space, Revisions
 
     public async Task<byte[]> RangeAsync(RangeRequest request, CallContext context)
     {
-        var response = await ReadAsync(RawMethod.Range, space.In(request).ToByteArray(), context);
-        return space.IsWhole ? response : space.Out(RangeResponse.Parser.ParseFrom(response)).ToByteArray();
+        var response = await ReadAsync(RawMethod.Range, Encode(space.In(request)), context);
+        return space.IsWhole ? response : Encode(space.Out(RangeResponse.Parser.ParseFrom(response)));
     }
 
     public async Task<byte[]> PutAsync(PutRequest request, CallContext context)
     {
-        var response = await WriteAsync(RawMethod.Put, space.In(request).ToByteArray(), context);
-        return space.IsWhole ? response : space.Out(PutResponse.Parser.ParseFrom(response)).ToByteArray();
+        var response = await WriteAsync(RawMethod.Put, Encode(space.In(request)), context);
+        return space.IsWhole ? response : Encode(space.Out(PutResponse.Parser.ParseFrom(response)));
     }
 
     public async Task<byte[]> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
     {
-        var response = await WriteAsync(RawMethod.DeleteRange, space.In(request).ToByteArray(), context);
-        return space.IsWhole ? response : space.Out(DeleteRangeResponse.Parser.ParseFrom(response)).ToByteArray();
+        var response = await WriteAsync(RawMethod.DeleteRange, Encode(space.In(request)), context);
+        return space.IsWhole ? response : Encode(space.Out(DeleteRangeResponse.Parser.ParseFrom(response)));
     }
 
     public Task<byte[]> TxnAsync(TxnRequest request, CallContext context)
@@ -42,12 +42,14 @@ internal sealed class ClusterKv(Upstream upstream, KeyNamespace space, Revisions
     /// <param name="mayRepeat">Whether the request is safe to retry on another endpoint.</param>
     public async Task<byte[]> TxnAsync(TxnRequest request, CallContext context, bool mayRepeat)
     {
-        var encoded = space.In(request).ToByteArray();
+        var encoded = Encode(space.In(request));
         var response = mayRepeat
             ? await ReadAsync(RawMethod.Txn, encoded, context)
             : await WriteAsync(RawMethod.Txn, encoded, context);
-        return space.IsWhole ? response : space.Out(TxnResponse.Parser.ParseFrom(response)).ToByteArray();
+        return space.IsWhole ? response : Encode(space.Out(TxnResponse.Parser.ParseFrom(response)));
     }
+
+    private static byte[] Encode(IMessage message) => HeapLimit.WithLargeArrays(message, MessageExtensions.ToByteArray);
 
     private async Task<byte[]> WriteAsync(GrpcMethod<ReadOnlyMemory<byte>, byte[]> method, byte[] request, CallContext context)
     {

@@ -107,7 +107,8 @@ internal sealed class KvProxy(
 
     private static TxnRequest ParseTxn(GrpcCall call, Google.Protobuf.MessageParser<TxnRequest> parser)
     {
-        Server.Api.Services.KvService.ReserveForTxn(call, call.Request.ToArray());
+        var encoded = HeapLimit.WithLargeArrays(call.Request, static request => request.ToArray());
+        Server.Api.Services.KvService.ReserveForTxn(call, encoded);
         return call.ParseRequest(parser);
     }
 

@@ -18,6 +18,9 @@ internal sealed class ProxyMemory(TimeProvider time)
     /// <summary>The rest is for requests, and for the copies that a namespace makes of a response.</summary>
     private static readonly HeapShare WithResponses = new("Everything, when a large response begins", 5, 8);
 
+    /// <summary>Free regions count against the limit too. At the limit, even small allocations fail.</summary>
+    private static readonly HeapShare WithFreeRegions = new("The same, and what the collector keeps", 7, 8);
+
     /// <summary>A collection that has freed too little is not repeated for every call that waits.</summary>
     private static readonly TimeSpan CollectionPause = TimeSpan.FromMilliseconds(100);
 
@@ -40,7 +43,9 @@ internal sealed class ProxyMemory(TimeProvider time)
 
         lock (_gate)
         {
-            return GC.GetTotalMemory(forceFullCollection: false) <= usedMax || Collect(usedMax)
+            var (used, last) = (GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo());
+            var kept = last.TotalCommittedBytes - last.HeapSizeBytes + last.FragmentedBytes;
+            return (used <= usedMax && used + kept + length <= WithFreeRegions.Of(HeapLimit.Bytes)) || Collect(usedMax)
                 ? HeapLimit.NewBytes(length)
                 : throw new GrpcCallException(StatusCode.ResourceExhausted, Upstream.NoMemory);
         }
@@ -53,7 +58,7 @@ internal sealed class ProxyMemory(TimeProvider time)
             return false;
         }
 
-        GC.Collect();
+        HeapLimit.ReleaseFreeRegions();
         _fullAt = GC.GetTotalMemory(forceFullCollection: false) > usedMax ? time.GetTimestamp() : null;
         return _fullAt is null;
     }

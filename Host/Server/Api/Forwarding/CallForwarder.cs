@@ -93,10 +93,16 @@ internal sealed class CallForwarder(Upstream upstream)
         {
             call.Audit?.Response ??= message;
             call.RespondEncoded(message);
-            if (!await call.FlushAsync())
+            var flush = call.FlushAsync();
+
+            // While the client does not read, the window fills. Beside this message, the next is assembled and copied.
+            call.Hold(flush.IsCompleted ? 0 : Upstream.StreamWindowBytes + (4L * message.Length));
+            if (!await flush)
             {
                 return;
             }
+
+            call.Hold(0);
         }
     }
 

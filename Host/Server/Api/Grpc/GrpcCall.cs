@@ -156,7 +156,7 @@ internal sealed partial class GrpcCall : IRemoteCaller
             return parsed;
         }
 
-        TRequest request = Parse(parser, Request);
+        TRequest request = HeapLimit.WithLargeArrays((parser, Request), static of => Parse(of.parser, of.Request));
         ParsedRequest = UsersCheck is null ? null : request;
         _reader.Release();
         return request;
