@@ -1,6 +1,9 @@
 <!-- The native program's own types that are created by reflection. ILLink.Descriptors.xml cannot list them, because it
      is also in the package, and the trimmer warns of each assembly that an application lacks. -->
 <linker>
+  <assembly fullname="ActorEtcd.Api">
+    <type fullname="ActorEtcd.Client.EtcdEvent" />
+  </assembly>
   <assembly fullname="ActorEtcd.Backup">
     <type fullname="ActorEtcd.Host.Backup.Arbiter.BucketRecords" />
     <type fullname="ActorEtcd.Host.Backup.BackupActor" />
@@ -8,7 +11,6 @@
   </assembly>
   <!-- Only what a server creates. Applications keep this assembly whole. -->
   <assembly fullname="ActorEtcd.Member">
-    <type fullname="ActorEtcd.Client.EtcdEvent" />
     <type fullname="ActorEtcd.Client.EtcdEventSerializer" />
     <type fullname="ActorEtcd.Client.EtcdExtension" />
     <type fullname="ActorEtcd.Client.EtcdWatchEnded" />

@@ -8,6 +8,7 @@
 #   machines     short chaos runs on 100 drawn machines, or on MACHINES; a CPU quota needs root
 #   races        chaos runs whose threads pause at handovers, and planted races
 #   trimmed      the application API's contract in a trimmed application, and in a NativeAOT one
+#   client       the packed client in a file-based program and a Native AOT service, against ActorEtcd and etcd
 #   aspire       the Aspire integration and its sample, from the built packages
 #   model        the model of recovery and membership, within larger bounds
 #   mutation     all mutants of the code that decides safety, and a new sample of others
@@ -61,6 +62,7 @@ part_machines() {
 part_races() { logged races Chaos.Races. "$@"; }
 part_soak() { with_program && "$root/Specs/Benchmarks/soak.py" --ours "$ACTOR_ETCD_BINARY" --seconds "${SOAK_SECONDS:-3600}"; }
 part_aspire() { with_program && "$root/Specs/Aspire/run.sh" "$ACTOR_ETCD_BINARY"; }
+part_client() { with_program && "$root/Specs/Packed/run.sh" "$ACTOR_ETCD_BINARY" "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"; }
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_mutation() { "$root/Specs/Mutation/run.sh" && "$root/Specs/Mutation/run.sh" --no-build --sample $RANDOM; }
 part_deployment() { with_program && "$root/Specs/Deployment/run.sh"; }
@@ -130,7 +132,7 @@ part_disk-errors() {
     ACTOR_ETCD_BINARY=$root/.cache/program-jit/actor-etcd "$root/test.sh" --filter FullyQualifiedName~DiskErrorSpec "$@"
 }
 
-all=(specs soak machines races trimmed aspire model mutation deployment guest kubelet buckets tenants isolation
+all=(specs soak machines races trimmed client aspire model mutation deployment guest kubelet buckets tenants isolation
   large overload applications balancers matrix pair kubeadm installer arm64 portable format site disk-errors)
 parts=()
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do

@@ -5,9 +5,6 @@ namespace ActorEtcd.Messages;
 /// <summary>Creates a lease (etcd: <c>LeaseGrantRequest</c>); the time to live is in seconds.</summary>
 public sealed record LeaseGrantRequest(LeaseId Id, long TtlSeconds) : RaftCommand;
 
-/// <summary>etcd: <c>LeaseGrantResponse</c>.</summary>
-public sealed record LeaseGrantResult(long Revision, LeaseId Id, long TtlSeconds) : OpResult(Revision);
-
 /// <summary>
 /// Revokes a lease and deletes its keys (etcd: <c>LeaseRevokeRequest</c>). For an expiry, <paramref name="FenceTerm"/> is the proposing
 /// leader's term, and the command has no effect in an entry of another term. It is 0 for a client's request.

@@ -1,4 +1,5 @@
 using ActorEtcd.Wire;
+using static ActorEtcd.Store.KeyValue;
 
 namespace ActorEtcd.Store;
 
@@ -8,13 +9,6 @@ namespace ActorEtcd.Store;
 /// </summary>
 internal static class KeyValueEncoding
 {
-    internal const int KeyTag = (1 << 3) | 2;
-    internal const int CreateTag = 2 << 3;
-    internal const int ModTag = 3 << 3;
-    internal const int VersionTag = 4 << 3;
-    internal const int ValueTag = (5 << 3) | 2;
-    internal const int LeaseTag = 6 << 3;
-
     public static int Size(int keyLength, long create, long mod, long version, int valueLength, LeaseId lease) =>
         SizeOfBytes(keyLength) + SizeOfNumber(create) + SizeOfNumber(mod) + SizeOfNumber(version)
         + SizeOfBytes(valueLength) + SizeOfNumber(lease.Value);

@@ -33,7 +33,7 @@ internal sealed partial class MvccStore
                     CheckLease(put);
                     break;
                 case RangeRequest range:
-                    TxnReads.CheckReadable(range, _revision, _compactRevision);
+                    TxnEvaluation.CheckReadable(range, _revision, _compactRevision);
                     break;
                 case TxnRequest nested:
                     CheckTxn(nested, path);

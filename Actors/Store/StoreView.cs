@@ -131,7 +131,7 @@ internal sealed class StoreView
     }
 
     /// <summary>Evaluates a transaction that only reads. Throws <see cref="EtcdException"/> with FutureRev or Compacted.</summary>
-    internal TxnResult Txn(TxnRequest request) => TxnReads.Run(Keys, request, Revision, CompactRevision);
+    internal TxnResult Txn(TxnRequest request) => TxnEvaluation.Run(Keys, request, Revision, CompactRevision);
 
     /// <summary>The record of a key at a revision (0: newest); false when it does not exist there.</summary>
     internal bool TryGet(Bytes key, long revision, out ReadOnlyMemory<byte> record)

@@ -1,6 +1,6 @@
+using ActorEtcd.Host.Api.Injection;
+using ActorEtcd.Host.Api.Workers;
 using ActorEtcd.Host.DistributedLock;
-using ActorEtcd.Host.Member.Hosting.Injection;
-using ActorEtcd.Host.Member.Hosting.Workers;
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;

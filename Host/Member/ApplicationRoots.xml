@@ -1,8 +1,10 @@
 <!-- What a trimmed application needs besides the server's ILLink.Descriptors.xml. Specs/Trimmed checks the list. -->
 <linker>
+  <assembly fullname="ActorEtcd.Primitives" preserve="all" />
   <assembly fullname="ActorEtcd.Core" preserve="all" />
   <assembly fullname="ActorEtcd.Storage" preserve="all" />
   <assembly fullname="ActorEtcd.Client" preserve="all" />
+  <assembly fullname="ActorEtcd.Api" preserve="all" />
   <assembly fullname="ActorEtcd.Member" preserve="all" />
   <assembly fullname="Akka" preserve="all" />
   <assembly fullname="Akka.Coordination" preserve="all" />

@@ -1,5 +1,5 @@
-using ActorEtcd.Host.Member.Hosting.Injection;
-using ActorEtcd.Host.Member.Hosting.Workers;
+using ActorEtcd.Host.Api.Injection;
+using ActorEtcd.Host.Api.Workers;
 using ActorEtcd.Host.ServiceDiscovery;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,5 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Hosting.Workers;
+using ActorEtcd.Host.Api.Workers;
 using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.ServiceDiscovery;

@@ -1,6 +1,6 @@
 using System.Net;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Hosting.Workers;
+using ActorEtcd.Host.Api.Workers;
 using Microsoft.Extensions.Options;
 
 namespace ActorEtcd.Host.ServiceDiscovery;

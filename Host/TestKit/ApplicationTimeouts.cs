@@ -1,3 +1,4 @@
+using ActorEtcd.Client;
 using ActorEtcd.Host.Member.Embedding;
 using Akka.Cluster;
 

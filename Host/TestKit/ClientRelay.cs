@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Client.Dialing;
 
 namespace ActorEtcd.TestKit;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api.Backends;
 
 namespace ActorEtcd.TestKit;
 

@@ -1,7 +1,9 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Injection;
+using ActorEtcd.Host.Api.Workers;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Hosting.Injection;
-using ActorEtcd.Host.Member.Hosting.Workers;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Akka.Hosting;
@@ -69,7 +71,8 @@ internal sealed class InstanceBuilder(
         {
             node.Edit = WithoutListenerFlags;
             var overrides = FaultyLinks.WithFallback(store.ToHocon()).WithFallback(Unplaced);
-            services.AddEtcd(static _ => { }).AddSingleton(provider => new EtcdService(provider, overrides, node));
+            services.AddEtcd(static _ => { })
+                .AddSingleton<IPlainStore>(provider => new EtcdService(provider, overrides, node));
 
             // A test has no connection string, and WithEtcd refuses options without endpoints.
             services.PostConfigure<EtcdOptions>(static options =>
@@ -97,7 +100,7 @@ internal sealed class InstanceBuilder(
     // They would otherwise reach the application's real data and servers.
     private static void RedirectKeyedStores(IServiceCollection services)
     {
-        var keyed = services.Where(static added => added.ServiceType == typeof(EtcdService) && added.IsKeyedService);
+        var keyed = services.Where(static added => added.ServiceType == typeof(IPlainStore) && added.IsKeyedService);
         foreach (var added in keyed.ToList())
         {
             services.Remove(added);

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Injection;
 using ActorEtcd.Host.Member.Hosting.Injection;
 using ActorEtcd.Persistence.Embedding;
 using Akka.Actor;
@@ -40,7 +41,7 @@ internal sealed class MemberHost
 
         // Configuring the actor system may withdraw the plain store.
         _ = host.Services.GetService<AkkaConfigurationBuilder>();
-        var plain = StoreRegistration.PlainOf(host.Services);
+        var plain = (EtcdService?)StoreRegistration.PlainOf(host.Services);
         System = host.Services.GetService<ActorSystem>() ?? plain!.System;
         _store = plain?.System ?? System;
         Etcd = Etcd.Get(_store);

@@ -1,5 +1,5 @@
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Member.AkkaPersistence;
-using ActorEtcd.Host.Member.Api;
 
 namespace ActorEtcd.TestKit;
 

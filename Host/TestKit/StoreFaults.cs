@@ -1,5 +1,5 @@
 using ActorEtcd.Concurrency;
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Messages;
 
 namespace ActorEtcd.TestKit;

@@ -1,8 +1,43 @@
+using System.Diagnostics;
+
 namespace ActorEtcd.Persistence.Files;
 
 /// <summary>Common operations built on <see cref="IWalFileSystem"/>.</summary>
 internal static class FileSystemExtensions
 {
+    extension(DurableFiles)
+    {
+        /// <summary>Replaces the file atomically and durably.</summary>
+        /// <returns>The duration of the file's fsync.</returns>
+        public static TimeSpan Replace(string path, ReadOnlySpan<byte> content) =>
+            DurableFiles.Replace(DiskFileSystem.Instance, Path.GetFullPath(path), content);
+
+        /// <summary>Replaces the file atomically and durably, through the given file system.</summary>
+        public static TimeSpan Replace(IWalFileSystem files, string path, ReadOnlySpan<byte> content)
+        {
+            var temporary = path + DurableFiles.TemporaryExtension;
+            TimeSpan flush;
+            try
+            {
+                using var file = files.Create(temporary);
+                file.Write(content, 0);
+                var started = Stopwatch.GetTimestamp();
+                file.FlushAll();
+                flush = Stopwatch.GetElapsedTime(started);
+            }
+            catch (IOException)
+            {
+                // Frees the space on a full disk, and makes the retry use a file on which no fsync has failed.
+                files.Delete(temporary);
+                throw;
+            }
+
+            files.Rename(temporary, path);
+            files.FlushDirectory(Path.GetDirectoryName(path)!);
+            return flush;
+        }
+    }
+
     public static byte[] ReadAll(this IWalFileSystem files, string path)
     {
         using var file = files.Open(path);

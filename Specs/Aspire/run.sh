@@ -36,7 +36,7 @@ EOF
 }
 
 echo "packing the libraries"
-for library in Aspire Member Server ServiceDiscovery; do
+for library in Api Aspire Member Server ServiceDiscovery; do
   compile pack "$root/Host/$library" -o "$work/feed" -p:PackageVersion=$version
 done
 

@@ -29,7 +29,7 @@ internal sealed class Instrumenter(Area[] areas)
         resolver.AddSearchDirectory(directory);
         var reading = new ReaderParameters { ReadSymbols = true, InMemory = true, AssemblyResolver = resolver };
         ModuleDefinition[] modules = Array.ConvertAll(
-            ["Core", "Storage", "Member", "Server", "Backup"],
+            ["Primitives", "Core", "Storage", "Member", "Server", "Backup"],
             name => ModuleDefinition.ReadModule($"{directory}/ActorEtcd.{name}.dll", reading));
         Site[] all = [.. modules.SelectMany(m => m.GetTypes()).SelectMany(type => type.Methods).SelectMany(SitesIn)];
         if (_patterns.Select(pattern => pattern.Code).Except(_matched).FirstOrDefault() is { } unused)

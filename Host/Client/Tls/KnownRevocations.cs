@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Persistence.Files;
+using ActorEtcd.Persistence.Platform;
 
 namespace ActorEtcd.Host.Client.Tls;
 
@@ -78,7 +79,14 @@ internal sealed class KnownRevocations
         if (_memory is not null && Text is var text && text != Read(_memory))
         {
             DurableFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(_memory))!);
-            DurableFiles.Replace(_memory, Encoding.ASCII.GetBytes(text));
+            var temporary = _memory + DurableFiles.TemporaryExtension;
+            using (var file = OwnerOnly.CreateFile(temporary))
+            {
+                file.Write(Encoding.ASCII.GetBytes(text));
+                DurableFiles.Fsync(file);
+            }
+
+            DurableFiles.Rename(temporary, _memory);
         }
 
         // A handshake goes on without an unreadable file, so it is reported from here.

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Member.AkkaPersistence;
-using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Persistence.Journal;
 using Akka.Actor;
 using Akka.Configuration;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Member.AkkaPersistence;
-using ActorEtcd.Host.Member.Api;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Pattern;

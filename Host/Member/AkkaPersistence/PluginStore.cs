@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Messages;

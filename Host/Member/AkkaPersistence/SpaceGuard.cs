@@ -1,4 +1,4 @@
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api.Backends;
 
 namespace ActorEtcd.Host.Member.AkkaPersistence;
 

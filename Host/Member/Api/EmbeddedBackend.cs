@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorEtcd.Auth;
 using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Members;
@@ -18,7 +19,7 @@ namespace ActorEtcd.Host.Member.Api;
 /// <summary>
 /// Sends requests to the node of this actor system, which is replaced at each restart. They are not subject to role permissions.
 /// </summary>
-internal sealed partial class EmbeddedBackend : IEtcdBackend
+internal sealed partial class EmbeddedBackend : IEmbeddedBackend
 {
     /// <summary>How often a watch resumes at one revision after its actor has failed.</summary>
     private const int ResumptionsMax = 3;
@@ -54,13 +55,12 @@ internal sealed partial class EmbeddedBackend : IEtcdBackend
     {
         { IsFaulted: true, Exception: var failure } => new EtcdHealth(IsHealthy: false, failure.InnerException!.Message),
         _ when _terminated.IsCancellationRequested => EtcdHealth.Terminated,
-        { IsCompletedSuccessfully: true, Result: var node } => EtcdHealth.Of(node),
+        { IsCompletedSuccessfully: true, Result: var node } => NodeHealth.Of(node),
         _ => new EtcdHealth(IsHealthy: false, _embedded?.PairWait ?? "the node is starting"),
     };
 
     public long KnownRevision => Volatile.Read(ref _served)?.View.Revision ?? 0;
 
-    /// <summary>Whether the node is this member, and has failed because the cluster removed it.</summary>
     public bool WasRemovedAs(MemberId id) => Volatile.Read(ref _served)?.Settings.Raft.Id == id && Node.Exception?.InnerException?.Message == EmbeddedNode.Removed;
 
     public void Start(EmbeddedNode node)

@@ -15,20 +15,26 @@ namespace ActorEtcd.Client;
 /// Creates the <see cref="Etcd"/> extension: an embedded node if <c>akka.etcd.data-directory</c> is set, or a client if
 /// <c>akka.etcd.endpoints</c> is. List it under <c>akka.extensions</c> to start with the actor system.
 /// </summary>
-public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
+public sealed class EtcdExtension : IExtensionId
 {
     private const string ExtensionsKey = "akka.extensions";
 
     static EtcdExtension() => AppDomain.CurrentDomain.AssemblyResolve += FormerAssemblyName.Resolve;
 
-    public override Etcd CreateExtension(ExtendedActorSystem system)
+    Type IExtensionId.ExtensionType => typeof(ActorSystemEtcd);
+
+    object IExtensionId.Apply(ActorSystem system) => ActorSystemEtcd.Of(system);
+
+    object IExtensionId.Get(ActorSystem system) => system.GetExtension(this);
+
+    object IExtensionId.CreateExtension(ExtendedActorSystem system)
     {
         RemovedKeys.Refuse(system.Settings.Config);
         ClusteringExtension.Check(system);
         IgnoredOptions.Check(system);
         var config = EmbeddedSettings.SectionOf(system.Settings.Config);
-        var remote = RemoteSettings.Read(config);
-        var etcd = new Etcd(system);
+        var remote = RemoteHocon.Read(config);
+        var etcd = new ActorSystemEtcd(system);
         if (remote is not null)
         {
             AddDefaults(system, isEmbedded: false);
@@ -42,7 +48,7 @@ public sealed class EtcdExtension : ExtensionIdProvider<Etcd>
         }
         else if (IsListed(system.Settings.Config))
         {
-            throw new ConfigurationException(RemoteSettings.NeitherIsSet);
+            throw new ConfigurationException(RemoteHocon.NeitherIsSet);
         }
 
         return etcd;

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Api.Injection;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Hosting.Injection;
@@ -13,7 +14,7 @@ namespace ActorEtcd.Client;
 public static class EtcdHosting
 {
     /// <summary>The name of the health check that comes with the store.</summary>
-    public const string HealthCheckName = "etcd";
+    public const string HealthCheckName = StoreRegistration.HealthCheckName;
 
     /// <summary>
     /// The host terminates the actor system after the services that use it. Akka's CLR shutdown hook would do so immediately, while
@@ -40,10 +41,10 @@ public static class EtcdHosting
         builder.AddHocon(ConfigurationFactory.ParseString(options.ToHocon()), HoconAddMode.Prepend);
         builder.AddHocon(ConfigurationFactory.ParseString(EndedByHost), HoconAddMode.Append);
         var section = EmbeddedSettings.SectionOf(builder.Configuration.Value);
-        var isRemote = RemoteSettings.Read(section) is not null;
+        var isRemote = RemoteHocon.Read(section) is not null;
         if (!isRemote && string.IsNullOrWhiteSpace(section.GetString("data-directory")))
         {
-            throw new ConfigurationException(RemoteSettings.NeitherIsSet);
+            throw new ConfigurationException(RemoteHocon.NeitherIsSet);
         }
 
         if (IsAddedTo(builder))
@@ -73,23 +74,11 @@ public static class EtcdHosting
 
     internal static bool HasStore(Config config) => StoreKeys.Any(key => config.GetString(key, string.Empty) is { Length: > 0 });
 
-    // A full store is full for every instance, and they must stay in service to read and to delete.
-    internal static HealthCheckResult Check(EtcdHealth health, HealthStatus failure = HealthStatus.Unhealthy)
-    {
-        if (health.IsHealthy)
-        {
-            return HealthCheckResult.Healthy();
-        }
-
-        var isFull = health.Reason.StartsWith(EtcdHealth.OutOfSpace, StringComparison.Ordinal);
-        return new(isFull && failure == HealthStatus.Unhealthy ? HealthStatus.Degraded : failure, health.Reason);
-    }
-
     private sealed class SystemCheck : IAkkaHealthCheck
     {
         public Task<HealthCheckResult> CheckHealthAsync(
             AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
-            => Task.FromResult(Check(Etcd.Get(context.ActorSystem).Health, context.Registration.FailureStatus));
+            => Task.FromResult(Etcd.Get(context.ActorSystem).Health.ToResult(context.Registration.FailureStatus));
     }
 
     /// <summary>Marks a builder that has the store, so that further calls only change its settings.</summary>

@@ -17,7 +17,7 @@ namespace ActorEtcd.Client;
 /// it. Owner names must be unique among running processes: an owner takes over a lease held under its own name at once.
 /// </remarks>
 [SuppressMessage("Reliability", "CA1001", Justification = "A semaphore whose wait handle is not used holds no resources.")]
-public sealed class EtcdLease : Akka.Coordination.Lease, ILiveHandle
+public sealed class EtcdLease : Akka.Coordination.Lease, IActorHandle
 {
     private static readonly TimeSpan AkkaDefaultTimeout = TimeSpan.FromSeconds(120);
 

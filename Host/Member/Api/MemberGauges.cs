@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Backends;
 
 namespace ActorEtcd.Host.Member.Api;
 

@@ -10,6 +10,9 @@ namespace ActorEtcd.Host.Member.Api;
 /// </summary>
 internal sealed class Subscriptions(ExtendedActorSystem system)
 {
+    /// <summary>For the stores that belong to no actor system.</summary>
+    private static readonly ConditionalWeakTable<IEtcd, ConditionalWeakTable<ActorSystem, Subscriptions>> Others = [];
+
     private readonly Lock _gate = new();
     private readonly Dictionary<Topic, Handle> _current = [];
 
@@ -18,6 +21,16 @@ internal sealed class Subscriptions(ExtendedActorSystem system)
     /// so each subscriber has a lock of its own, which is taken before the gate.
     /// </summary>
     private readonly ConditionalWeakTable<IActorRef, Lock> _sending = [];
+
+    /// <summary>The same for all decorators of a store, because a restarted actor may get a new one.</summary>
+    public static Subscriptions Of(IEtcd etcd, IActorRef subscriber) => etcd switch
+    {
+        ActorSystemEtcd own => own.Subscriptions,
+        DelegatingEtcd decorator => Of(decorator.Inner, subscriber),
+        _ => Others.GetOrAdd(etcd, static _ => []).GetOrAdd(
+            ((IInternalActorRef)subscriber).Provider.Guardian.Underlying.System,
+            static system => new((ExtendedActorSystem)system)),
+    };
 
     /// <param name="events">The watch, which is enumerated only if the subscriber needs a new one.</param>
     /// <returns>The only handle that can now end the subscription.</returns>
@@ -85,7 +98,7 @@ internal sealed class Subscriptions(ExtendedActorSystem system)
 
     internal sealed record Topic(IActorRef Subscriber, EtcdRange Range, bool WithPrevious);
 
-    private sealed class Handle(Subscriptions all, Topic topic, IActorRef forwarder) : IDisposable, ILiveHandle
+    private sealed class Handle(Subscriptions all, Topic topic, IActorRef forwarder) : IDisposable, IActorHandle
     {
         public IActorRef Forwarder => forwarder;
 

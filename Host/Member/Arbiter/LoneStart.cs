@@ -1,4 +1,5 @@
 using System.Net;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Raft.Arbiter;

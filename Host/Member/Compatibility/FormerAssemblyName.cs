@@ -1,12 +1,4 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
-
-#pragma warning disable RS0016, RS0041 // The API of these types is listed with ActorEtcd.Core.
-[assembly: TypeForwardedTo(typeof(ActorEtcd.Bytes))]
-[assembly: TypeForwardedTo(typeof(ActorEtcd.EtcdError))]
-[assembly: TypeForwardedTo(typeof(ActorEtcd.LeaseId))]
-[assembly: TypeForwardedTo(typeof(ActorEtcd.MemberId))]
-#pragma warning restore RS0016, RS0041
 
 namespace ActorEtcd.Host.Member.Compatibility;
 

@@ -1,4 +1,4 @@
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Persistence.Files;

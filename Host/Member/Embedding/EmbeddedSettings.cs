@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using ActorEtcd.Alarms;
 using ActorEtcd.Compaction;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.Text;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Arbiter;

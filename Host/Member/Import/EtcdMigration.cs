@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Apply;
-using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
 using ActorEtcd.Messages;

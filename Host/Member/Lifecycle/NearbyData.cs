@@ -1,4 +1,4 @@
-using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.Bbolt;
 using ActorEtcd.Persistence.DataDir;

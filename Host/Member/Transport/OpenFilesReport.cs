@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Problems;
 
 namespace ActorEtcd.Host.Member.Transport;

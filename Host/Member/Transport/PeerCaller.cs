@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Members;
 using Akka.Event;
 

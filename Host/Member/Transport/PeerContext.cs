@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Members;
 using Akka.Actor;
 using Akka.Event;

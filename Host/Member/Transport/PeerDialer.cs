@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Client.Tls;
 using ActorEtcd.Persistence.Platform;
 using Akka.Remote.Transport;

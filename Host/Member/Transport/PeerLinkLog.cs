@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Problems;
 using Akka.Event;
 

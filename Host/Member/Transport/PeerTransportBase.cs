@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence.Serialization;
 using Akka.Actor;

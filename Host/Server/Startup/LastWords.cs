@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Member.Transport;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -17,14 +17,14 @@ public sealed class ApiPageSpec
         Type[] types =
         [
             typeof(Etcd), typeof(IEtcd), typeof(EtcdExtensions), typeof(EtcdTransaction), typeof(EtcdCache<>),
-            typeof(IEtcdHeldKey), typeof(IEtcdKeptLease),
+            typeof(IEtcdHeldKey), typeof(IEtcdKeptLease), typeof(EtcdActorExtensions),
         ];
 
         string[] missing =
         [
             .. types.SelectMany(static type => type.GetMethods(Own))
                 .Where(static method => !method.IsSpecialName && method.Name != nameof(IAsyncDisposable.DisposeAsync))
-                .Select(static method => method.Name)
+                .Select(static method => method.Name.Replace("get_", "", StringComparison.Ordinal))
                 .Where(name => !Regex.IsMatch(page, $@"[`.]{name}\b")),
         ];
 

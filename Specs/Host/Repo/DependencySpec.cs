@@ -16,6 +16,7 @@ public sealed partial class DependencySpec
         ["Actors/Apply/ApplyMessages.cs"] = "messages that carry an IActorRef",
         ["Actors/Nodes/EtcdConfig.cs"] = "reads HOCON into settings, once",
         ["Actors/HoconSwitch.cs"] = "reads a boolean of HOCON",
+        ["Actors/HoconText.cs"] = "reads a text of HOCON",
         ["Actors/Client/EtcdNode.cs"] = "the edge between tasks and actors",
         ["Actors/Client/EtcdNode.Backup.cs"] = "the edge",
         ["Actors/Client/EtcdNode.Leases.cs"] = "the edge",
@@ -61,7 +62,8 @@ public sealed partial class DependencySpec
     public void Actors_reference_nothing_but_akka()
     {
         XDocument project = XDocument.Parse(Repository.Read("Actors/Actors.csproj"));
-        Assert.Empty(project.Descendants("ProjectReference"));
+        var reference = Assert.Single(project.Descendants("ProjectReference"));
+        Assert.Equal("Primitives/Primitives.csproj", reference.Attribute("Include")?.Value);
         Assert.Empty(project.Descendants("FrameworkReference"));
         Assert.All(
             project.Descendants("PackageReference").Where(static package => package.Attribute("PrivateAssets")?.Value != "all"),
@@ -69,10 +71,22 @@ public sealed partial class DependencySpec
         Assert.All(
             typeof(EtcdNode).Assembly.GetReferencedAssemblies(),
             // Akka's default serializer comes with Akka, and public values carry its attributes.
-            referenced => Assert.Matches("^(System|Akka|Newtonsoft)\\b", referenced.Name));
+            referenced => Assert.Matches("^(System|Akka|Newtonsoft|ActorEtcd\\.Primitives)\\b", referenced.Name));
     }
 
     [Theory]
+    [InlineData("ActorEtcd.Primitives")]
+    [InlineData("ActorEtcd.Storage.Primitives")]
+    [InlineData("ActorEtcd.Client")]
+    [InlineData("ActorEtcd.Api")]
+    [InlineData("ActorEtcd.DistributedLock")]
+    [InlineData("ActorEtcd.ServiceDiscovery")]
+    public void Client_library_needs_no_akka(string library) => Assert.All(
+        Assembly.Load(library).GetReferencedAssemblies(),
+        static used => Assert.DoesNotMatch(@"^(Akka|Hyperion|ActorEtcd\.(Core|Storage|Member)$)", used.Name));
+
+    [Theory]
+    [InlineData("ActorEtcd.Api")]
     [InlineData("ActorEtcd.Storage")]
     [InlineData("ActorEtcd.Member")]
     [InlineData("ActorEtcd.Client")]

@@ -66,7 +66,7 @@ public sealed partial class DescriptorsSpec
     [Fact]
     public void Every_name_on_the_list_exists()
     {
-        Assembly[] all = [.. Cut, .. Own, Assembly.Load("ActorEtcd.Member")];
+        Assembly[] all = [.. Cut, .. Own, Assembly.Load("ActorEtcd.Member"), Assembly.Load("ActorEtcd.Api")];
         Assert.Equal([], Elements("type").Where(name => !all.Any(assembly => assembly.GetType(name) is not null)));
         Assert.Equal([], Elements("namespace").Where(static name => !Cut.Any(assembly => assembly.GetTypes().Any(type => type.Namespace == name))));
     }

@@ -13,7 +13,7 @@ public sealed partial class FileCreationSpec
     /// </summary>
     private static readonly string[] Exempt =
     [
-        "Persistence/Platform/OwnerOnly.cs", "Host/Samples/", "Host/Server/Observability/Logging/",
+        "Persistence/Primitives/Platform/OwnerOnly.cs", "Host/Samples/", "Host/Server/Observability/Logging/",
         "Host/Tools/Platform/StandardInput.cs", "Host/Aspire/ClusterFolder.cs",
     ];
 

@@ -39,7 +39,9 @@ public sealed partial class ModulesSpec
             where source is not null
             from used in type.Dependencies.Select(static dependency => dependency.Target).Distinct()
             let target = Find(used)
-            where target is not null
+
+            // The loader confuses the type parameters of different classes.
+            where target is not null && used is not GenericParameter
             select (IsUpward: Rows[target] < Rows[source], Text: $"{source}: {type.Name} uses {used.Name} of {target}")).ToArray();
 
         Assert.True(dependencies.Length > Sources.Length, "the types were not matched to their source files");

@@ -7,7 +7,7 @@ namespace ActorEtcd.Specs.Host.Repo;
 /// <summary>Keeps what differs between operating systems in the folders that <c>docs/internals/modules.md</c> lists.</summary>
 public sealed partial class PlatformSeamSpec
 {
-    private static readonly string[] Seam = ["Persistence/Platform/", "Host/Client/Tls/Platform/", "Host/Tools/Platform/"];
+    private static readonly string[] Seam = ["Persistence/Primitives/Platform/", "Host/Client/Tls/Platform/", "Host/Tools/Platform/"];
 
     [Fact]
     public void Platform_calls_stay_in_the_platform_folders()

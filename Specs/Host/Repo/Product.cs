@@ -8,7 +8,8 @@ internal static class Product
     /// <summary>The assemblies in the library packages.</summary>
     public static Assembly[] Packaged { get; } =
     [
-        .. "Core Storage Member Client Server Backup TestKit DistributedLock ServiceDiscovery".Split()
+        .. "Primitives Storage.Primitives Client Api Core Storage Member Server Backup TestKit".Split()
+            .Concat(["DistributedLock", "ServiceDiscovery"])
             .Select(static name => Assembly.Load($"ActorEtcd.{name}")),
     ];
 

@@ -1,5 +1,5 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Hosting.Workers;
+using ActorEtcd.Host.Api.Workers;
 using ActorEtcd.Specs.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Member.Hosting;

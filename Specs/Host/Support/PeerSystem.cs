@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Member.Transport;
 using ActorEtcd.Members;
 using ActorEtcd.Persistence;

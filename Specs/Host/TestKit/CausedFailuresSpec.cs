@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;
 using Akka.Hosting;

@@ -31,7 +31,10 @@ public sealed partial class EmbeddingPageSpec
     [InlineData("docs/embedding/hosting.md", "Specs/Processes/Repo/HostingPageSpec.cs")]
     [InlineData("docs/embedding/journal-migration.md", "Specs/Processes/Host/Member/AkkaPersistence/Sql/SqlOracleSpec.cs")]
     [InlineData("docs/embedding/persistence.md", "Specs/Host/Member/AkkaPersistence/PluginApplicationSpec.cs")]
-    [InlineData("docs/embedding/remote.md", "Specs/Processes/Host/Member/Api/TwentyInstancesSpec.cs")]
+    [InlineData(
+        "docs/embedding/remote.md",
+        "Specs/Processes/Host/Member/Api/TwentyInstancesSpec.cs",
+        "Specs/Packed/program.cs")]
     [InlineData(
         "docs/embedding/testkit.md",
         "Specs/Processes/Repo/ReadmeSpec.cs",

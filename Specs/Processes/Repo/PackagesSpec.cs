@@ -26,8 +26,8 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
 
     private static readonly string[] Libraries =
     [
-        "ActorEtcd", "ActorEtcd.Backup", "ActorEtcd.DistributedLock", "ActorEtcd.Server", "ActorEtcd.ServiceDiscovery",
-        "ActorEtcd.TestKit",
+        "ActorEtcd", "ActorEtcd.Backup", "ActorEtcd.Client", "ActorEtcd.DistributedLock", "ActorEtcd.Server",
+        "ActorEtcd.ServiceDiscovery", "ActorEtcd.TestKit",
     ];
 
     [Fact]
@@ -36,11 +36,13 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         string[] files = [.. Libraries.SelectMany(feed.FilesOf).Where(static file => file.StartsWith("lib/", StringComparison.Ordinal))];
         Assert.Equal(
             [
-                "ActorEtcd.Backup.dll", "ActorEtcd.Backup.xml",
+                "ActorEtcd.Api.dll", "ActorEtcd.Api.xml", "ActorEtcd.Backup.dll", "ActorEtcd.Backup.xml",
                 "ActorEtcd.Client.dll", "ActorEtcd.Client.xml", "ActorEtcd.Core.dll", "ActorEtcd.Core.xml",
                 "ActorEtcd.DistributedLock.dll", "ActorEtcd.DistributedLock.xml",
-                "ActorEtcd.Member.dll", "ActorEtcd.Member.xml", "ActorEtcd.Server.dll", "ActorEtcd.Server.xml",
+                "ActorEtcd.Member.dll", "ActorEtcd.Member.xml", "ActorEtcd.Primitives.dll", "ActorEtcd.Primitives.xml",
+                "ActorEtcd.Server.dll", "ActorEtcd.Server.xml",
                 "ActorEtcd.ServiceDiscovery.dll", "ActorEtcd.ServiceDiscovery.xml",
+                "ActorEtcd.Storage.Primitives.dll", "ActorEtcd.Storage.Primitives.xml",
                 "ActorEtcd.Storage.dll", "ActorEtcd.Storage.xml", "ActorEtcd.TestKit.dll", "ActorEtcd.TestKit.xml",
             ],
             files.Select(Path.GetFileName).Order(StringComparer.Ordinal));
@@ -63,12 +65,14 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Fact]
-    public void Main_package_has_the_client_with_its_dependencies_and_no_aspnet()
+    public void Client_needs_no_akka_and_the_main_package_no_aspnet()
     {
-        var description = feed.DescriptionOf("ActorEtcd");
-        Assert.Contains("lib/net11.0/ActorEtcd.Client.dll", feed.FilesOf("ActorEtcd"));
-        Assert.All(["Google.Protobuf", "NSec.Cryptography"], id => Assert.Contains($"id=\"{id}\"", description, StringComparison.Ordinal));
-        Assert.DoesNotContain("AspNetCore", description, StringComparison.Ordinal);
+        Assert.Equal(
+            ["Google.Protobuf", "NSec.Cryptography", "Newtonsoft.Json"],
+            DependenciesOf("ActorEtcd.Client").Select(static one => one.Split(' ')[0])
+                .Where(static id => !id.StartsWith("Microsoft.Extensions.", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal));
+        Assert.DoesNotContain("AspNetCore", feed.DescriptionOf("ActorEtcd"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -108,13 +112,15 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     }
 
     [Theory]
-    [InlineData("ActorEtcd.Backup")]
-    [InlineData("ActorEtcd.Server")]
-    [InlineData("ActorEtcd.DistributedLock")]
-    [InlineData("ActorEtcd.ServiceDiscovery")]
-    [InlineData("ActorEtcd.TestKit")]
-    public void Package_asks_for_the_others_of_the_same_build(string package)
-        => Assert.Contains($"id=\"ActorEtcd\" version=\"[{Version}]\"", feed.DescriptionOf(package), StringComparison.Ordinal);
+    [InlineData("ActorEtcd", "ActorEtcd.Client")]
+    [InlineData("ActorEtcd.Backup", "ActorEtcd")]
+    [InlineData("ActorEtcd.Server", "ActorEtcd")]
+    [InlineData("ActorEtcd.DistributedLock", "ActorEtcd.Client")]
+    [InlineData("ActorEtcd.ServiceDiscovery", "ActorEtcd.Client")]
+    [InlineData("ActorEtcd.TestKit", "ActorEtcd")]
+    public void Package_asks_for_the_one_below_it_of_the_same_build(string package, string below) => Assert.Equal(
+        [$"{below} [{Version}]"],
+        DependenciesOf(package).Where(static one => one.StartsWith("ActorEtcd", StringComparison.Ordinal)));
 
     [Fact]
     public void Minimum_versions_on_the_page_are_those_of_the_packages()
@@ -246,7 +252,7 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
     {
         var project = Path.Combine(feed.Path, "client");
         await feed.DotnetAsync("new", "console", "-o", project, "--no-restore");
-        await feed.DotnetAsync("add", project, "package", "ActorEtcd", "--version", Version, "--no-restore");
+        await feed.DotnetAsync("add", project, "package", "ActorEtcd.Client", "--version", Version, "--no-restore");
         await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), code);
         await feed.DotnetAsync("build", project, "-o", Path.Combine(project, "out"), "--nologo");
         return new ProcessStartInfo("dotnet", [Path.Combine(project, "out", "client.dll")]);
@@ -267,6 +273,11 @@ public sealed class PackagesSpec(PackagesSpec.Feed feed) : IClassFixture<Package
         await feed.DotnetAsync("pack", clone, "-c", "Release", "-o", Path.Combine(feed.Path, "feed"), $"-p:Version={Version}.clone");
         await InstallAndServeAsync("tools-of-clone", $"{Version}.clone");
     }
+
+    private IEnumerable<string> DependenciesOf(string package) =>
+        from element in XDocument.Parse(feed.DescriptionOf(package)).Descendants()
+        where element.Name.LocalName == "dependency"
+        select $"{element.Attribute("id")?.Value} {element.Attribute("version")?.Value}";
 
     /// <summary>The lines of the page's shell block that begins with the given command.</summary>
     private static string[] CommandsOf(string page, string first) => [.. Repository.Lines(page)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Client.Dialing;
 using ActorEtcd.Host.Member.Lifecycle;
 using ActorEtcd.Host.Member.Runtime.Launching;
 using ActorEtcd.Members;

@@ -1,5 +1,5 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Member.Hosting.Downing;
 using Akka.Actor;
 using Akka.Cluster;

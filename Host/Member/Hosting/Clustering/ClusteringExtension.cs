@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Hosting.Downing;
 using ActorEtcd.Host.Member.Hosting.Formation;
@@ -56,7 +57,7 @@ internal sealed class ClusteringExtension : ExtensionIdProvider<DownedInstances>
         }
 
         WarnOfReplaced(system, setup.Earlier);
-        var downed = etcd.Downed = new DownedInstances(system);
+        var downed = ActorSystemEtcd.Of(system).Downed = new DownedInstances(system);
         system.SystemActorOf(
             Props.Create(() => new ClusterMembershipActor(downed, leaves)).WithDeploy(Deploy.Local));
         if (FormationSettings.Of(system, downed, seeds, setup.Discovery) is { } formation)

@@ -1,4 +1,4 @@
-using ActorEtcd.Host.Member.Hosting.Workers;
+using ActorEtcd.Host.Api.Workers;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Nodes;
 using Akka.Actor.Setup;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorEtcd.Client;
 using ActorEtcd.Raft;
 using Akka.Actor;
 using Akka.Cluster;

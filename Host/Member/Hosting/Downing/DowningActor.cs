@@ -1,6 +1,6 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Embedding;
-using ActorEtcd.Host.Member.Transport;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;

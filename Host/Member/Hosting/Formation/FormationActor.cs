@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Backends;
+using ActorEtcd.Host.Client.Retry;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Hosting.Downing;
-using ActorEtcd.Host.Member.Transport;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster;

@@ -1,6 +1,6 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Configuration;
 using ActorEtcd.Host.Member.Embedding;
-using ActorEtcd.Host.Member.Hosting.Configuration;
 using ActorEtcd.Nodes;
 using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Persistence.Files;
@@ -9,9 +9,7 @@ using Akka.Configuration;
 using Akka.Coordination;
 using Akka.DependencyInjection;
 using Akka.Hosting;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace ActorEtcd.Host.Member.Hosting.Injection;
 
@@ -28,21 +26,11 @@ internal static class EtcdStartup
         CheckLease(system.Settings.Config);
     }
 
-    public static async Task LoadConfigurationAsync(ActorSystem system, Func<Type, object?> serviceOf)
-    {
-        foreach (var provider in ProvidersOf(serviceOf(typeof(IConfiguration)) as IConfiguration))
-        {
-            var etcd = serviceOf(typeof(IEtcd)) as IEtcd ?? Etcd.Get(system);
-            await provider.AttachAsync(() => etcd, serviceOf(typeof(ILoggerFactory)) as ILoggerFactory)
-                .ConfigureAwait(false);
-        }
-    }
-
     private static Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver services)
     {
         Check(system);
-        Etcd.Get(system).StopWith(services.GetService<IHostApplicationLifetime>());
-        return LoadConfigurationAsync(system, services.GetService);
+        var etcd = Etcd.Get(system).StopWith(services.GetService<IHostApplicationLifetime>());
+        return EtcdConfigurationProvider.LoadAllAsync(etcd, services.GetService);
     }
 
     // A misspelled key would leave its setting at the default. Sections are not checked: applications define their own for leases.
@@ -109,12 +97,4 @@ internal static class EtcdStartup
             }
         }
     }
-
-    public static IEnumerable<EtcdConfigurationProvider> ProvidersOf(IConfiguration? configuration)
-        => ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(static IEnumerable<EtcdConfigurationProvider> (provider) => provider switch
-        {
-            EtcdConfigurationProvider own => [own],
-            ChainedConfigurationProvider chained => ProvidersOf(chained.Configuration),
-            _ => [],
-        });
 }

@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Hosting.Workers;
+using ActorEtcd.Host.Api.Injection;
+using ActorEtcd.Host.Api.Workers;
 using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;

@@ -1,15 +1,15 @@
 using System.Text.RegularExpressions;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Api;
 
 namespace ActorEtcd.Host.Member.Hosting.Injection;
 
 /// <summary>Rewrites messages about HOCON keys for applications that know only the options' properties.</summary>
 internal static partial class OptionNames
 {
-    private static readonly Dictionary<string, string> Properties = EtcdOptions.PropertiesByKey();
+    private static readonly Dictionary<string, string> Properties = OptionsHocon.PropertiesByKey();
 
-    /// <param name="type">The class whose properties the application has set.</param>
-    public static string In(string message, string type = nameof(EtcdOptions))
+    public static string In(string message)
     {
         if (FullKey().Match(message) is not { Success: true } first)
         {
@@ -18,7 +18,7 @@ internal static partial class OptionNames
 
         // After naming a section, a message gives its keys without their path.
         var section = first.Groups["key"].Value;
-        var named = FullKey().Replace(message, match => type + MemberOf(match.Groups["key"].Value));
+        var named = FullKey().Replace(message, static match => nameof(EtcdOptions) + MemberOf(match.Groups["key"].Value));
         return BareKey().Replace(named, word => Properties.GetValueOrDefault($"{section}.{word.Value}")
             ?? Properties.GetValueOrDefault(word.Value, word.Value));
     }

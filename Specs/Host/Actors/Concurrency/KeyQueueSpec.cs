@@ -1,4 +1,5 @@
 using ActorEtcd.Auth;
+using ActorEtcd.Client;
 using ActorEtcd.Concurrency;
 using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;

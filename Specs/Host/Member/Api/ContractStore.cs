@@ -1,4 +1,5 @@
 using ActorEtcd.Auth;
+using ActorEtcd.Client;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;

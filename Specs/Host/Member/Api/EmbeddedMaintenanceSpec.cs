@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api;
 using ActorEtcd.Host.Member.Import;
 using ActorEtcd.Specs.Support;
 using ActorEtcd.TestKit;

@@ -1,3 +1,4 @@
+using ActorEtcd.Client;
 using ActorEtcd.Messages;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Specs.Support;

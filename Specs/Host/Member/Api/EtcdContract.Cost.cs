@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api.Backends;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Api;

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Member.Api;
 using Xunit;
 

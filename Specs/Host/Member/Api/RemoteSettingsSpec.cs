@@ -82,7 +82,7 @@ public sealed class RemoteSettingsSpec
     public void Password_of_the_options_is_taken_as_it_is_apart_from_a_line_end(string given, string sent)
     {
         var config = Configure(etcd => (etcd.Endpoints, etcd.Remote.User, etcd.Remote.Password) = ("a:1", "u", given));
-        var settings = RemoteSettings.Read(ActorEtcd.Host.Member.Embedding.EmbeddedSettings.SectionOf(config));
+        var settings = RemoteHocon.Read(ActorEtcd.Host.Member.Embedding.EmbeddedSettings.SectionOf(config));
         Assert.Equal(sent, settings!.Client.Password);
     }
 
@@ -96,7 +96,7 @@ public sealed class RemoteSettingsSpec
     [Fact]
     public void List_of_endpoints_in_hocon_is_refused() => Assert.Contains(
         "akka.etcd.endpoints",
-        Assert.Throws<ConfigurationException>(static () => RemoteSettings.Read(
+        Assert.Throws<ConfigurationException>(static () => RemoteHocon.Read(
             ActorEtcd.Host.Member.Embedding.EmbeddedSettings.SectionOf("""akka.etcd.endpoints = ["http://a:2379", "http://b:2379"]"""))).Message,
         StringComparison.Ordinal);
 

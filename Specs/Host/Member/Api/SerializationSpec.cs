@@ -4,7 +4,7 @@ using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Api;
+using ActorEtcd.Host.Api;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
@@ -97,7 +97,7 @@ public sealed class SerializationSpec(ContractStore.Embedded store) : IClassFixt
         await using var held = await Etcd.LockAsync("lock", TimeSpan.FromHours(1));
         await using var lease = await Etcd.GrantLeaseAsync(TimeSpan.FromHours(1));
         object[] handles = [Etcd, held, lease, Etcd.Transaction()];
-        Assert.All(ApiTypes().Where(IsHandle), type =>
+        Assert.All(ApiTypes().Where(IsHandle).Except([typeof(RemoteEtcd)]), type =>
         {
             var handle = handles.Single(type.IsInstanceOfType);
             Assert.All([handle, Wrap(type, handle)], message => Assert.Contains(
@@ -173,6 +173,25 @@ public sealed class SerializationSpec(ContractStore.Embedded store) : IClassFixt
 
         Assert.Equal(new EtcdEntry("", "", 2, 3, 4, new LeaseId(5)), entry);
         Assert.Equal(typeof(MemberId), Type.GetType("ActorEtcd.MemberId, ActorEtcd.Actors"));
+    }
+
+    [Fact]
+    public void Data_types_resolve_by_the_assemblies_that_release_0_8_0_stored()
+    {
+        Type[] later = [typeof(EtcdPage), typeof(EtcdStatus)];
+        Assert.All(ApiTypes().Where(static type => !IsHandle(type) && !type.IsGenericType).Except(later), static type =>
+        {
+            var former = type.Namespace == "ActorEtcd.Client" ? "ActorEtcd.Member" : "ActorEtcd.Core";
+            Assert.True(type.IsAbstract || type == Type.GetType($"{type.FullName}, {former}"), $"forward {type}");
+        });
+    }
+
+    [Theory]
+    [MemberData(nameof(Serializers))]
+    public void Client_without_an_actor_system_refuses(string serializer)
+    {
+        using var client = new RemoteEtcd($"http://127.0.0.1:{FreePorts.Next()}");
+        Assert.ThrowsAny<Exception>(() => Write(serializer, client));
     }
 
     private static bool IsHandle(Type type) => type.IsInterface || type.IsAssignableTo(typeof(ILiveHandle));

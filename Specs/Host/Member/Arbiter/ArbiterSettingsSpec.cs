@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Server.Config;

@@ -87,7 +87,7 @@ public sealed class EmbeddedQuotaSpec : IDisposable
 
         Assert.Equal(EtcdError.NoSpace, (await Assert.ThrowsAsync<EtcdException>(() => etcd.PutAsync("more", new byte[100_000]))).Error);
         await Poll.UntilAsync("the alarm", Application.WaitTimeout, () =>
-            Task.FromResult(EtcdHosting.Check(etcd.Health).Status == HealthStatus.Degraded));
+            Task.FromResult(etcd.Health.ToResult().Status == HealthStatus.Degraded));
         await etcd.DeleteRangeAsync(EtcdRange.All);
         await Poll.UntilAsync("the alarm to clear", Application.WaitTimeout, () => Task.FromResult(etcd.Health.IsHealthy));
         await etcd.PutAsync("more", new byte[100_000]);

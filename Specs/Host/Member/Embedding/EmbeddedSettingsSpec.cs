@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Host.Embedding;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Server;

@@ -1,9 +1,9 @@
 using System.Threading.Channels;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Hosting.Configuration;
+using ActorEtcd.Host.Api.Configuration;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
-using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -149,7 +149,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
     {
         _store.List(Put("c/", json, 2));
 
-        var failure = Assert.Throws<ConfigurationException>(() => Add(static source => source.IsJsonDocument = true));
+        var failure = Assert.Throws<ConfigException>(() => Add(static source => source.IsJsonDocument = true));
 
         Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
     }
@@ -180,7 +180,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
         var builder = TestHosts.NewBuilder();
         builder.AddEtcdConfiguration("c/");
 
-        var failure = await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync());
+        var failure = await Assert.ThrowsAsync<ConfigException>(() => builder.RunAsync());
 
         Assert.Contains("no store", failure.Message, StringComparison.Ordinal);
     }
@@ -188,7 +188,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
     [Fact]
     public void Required_source_without_a_response_fails_and_names_its_settings()
     {
-        var failure = Assert.Throws<ConfigurationException>(() => Add(static source => source.LoadTimeout = TimeSpan.Zero));
+        var failure = Assert.Throws<ConfigException>(() => Add(static source => source.LoadTimeout = TimeSpan.Zero));
 
         Assert.Matches("below \"c/\".*LoadTimeout.*no leader.*Optional", failure.Message);
     }
@@ -198,7 +198,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
     {
         var url = $"http://127.0.0.1:{FreePorts.Next()}";
 
-        var failure = Assert.Throws<ConfigurationException>(() => Add(source => (source.Store, source.Endpoints, source.LoadTimeout) = (null, url, TimeSpan.Zero)));
+        var failure = Assert.Throws<ConfigException>(() => Add(source => (source.Store, source.Endpoints, source.LoadTimeout) = (null, url, TimeSpan.Zero)));
 
         Assert.Contains($"Endpoints {url}", failure.Message, StringComparison.Ordinal);
     }
@@ -208,7 +208,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
     {
         _store.Updates.Writer.Complete(new EtcdException(EtcdError.PermissionDenied));
 
-        Assert.Contains("PermissionDenied", Assert.Throws<ConfigurationException>(() => Add()).Message, StringComparison.Ordinal);
+        Assert.Contains("PermissionDenied", Assert.Throws<ConfigException>(() => Add()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -230,7 +230,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
         builder.Services.AddSingleton<IEtcd>(_store);
         builder.Configuration.AddEtcd("c/", static source => source.LoadTimeout = TimeSpan.Zero);
 
-        Assert.Contains("LoadTimeout", (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains("LoadTimeout", (await Assert.ThrowsAsync<ConfigException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -253,7 +253,7 @@ public sealed class EtcdConfigurationSpec : IDisposable
         Refused("EtcdConfigurationSource.Endpoints", static source => (source.Store, source.Endpoints) = (null, $"ftp://127.0.0.1:{FreePorts.Next()}"));
 
         void Refused(string name, Action<EtcdConfigurationSource> configure)
-            => Assert.Contains(name, Assert.Throws<ConfigurationException>(() => Add(configure)).Message, StringComparison.Ordinal);
+            => Assert.Contains(name, Assert.Throws<ConfigException>(() => Add(configure)).Message, StringComparison.Ordinal);
     }
 
     private static EtcdEvent Put(Bytes key, Bytes value, long revision) => new(IsDelete: false, new EtcdEntry(key, value, revision, revision, 1, default));

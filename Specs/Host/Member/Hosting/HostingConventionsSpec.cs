@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Injection;
 using ActorEtcd.Host.Member.Hosting.Injection;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.ServiceDiscovery;
@@ -481,10 +482,10 @@ public sealed class HostingConventionsSpec : IDisposable
     public async Task Lines_that_are_queued_at_the_stop_reach_the_log_of_the_application()
     {
         using var log = new RecordedLog();
-        _builder.Services.AddSingleton<ILoggerFactory>(log).AddEtcd(etcd => etcd.Endpoints = _down);
+        _builder.Services.AddSingleton<ILoggerFactory>(log).AddEtcd(etcd => etcd.DataDirectory = _data.Path);
         await _builder.RunAsync(static async services =>
         {
-            var system = services.GetRequiredService<EtcdService>().System;
+            var system = ((EtcdService)services.GetRequiredService<IPlainStore>()).System;
             var logger = await system.ActorSelection("/system/log*StoreLogActor").ResolveOne(Application.WaitTimeout);
             ((Akka.Actor.IInternalActorRef)logger).Suspend();
             system.EventStream.Publish(new Akka.Event.Warning("etcd", typeof(Etcd), "last words"));

@@ -1,4 +1,5 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Specs.Support;
 using Akka.Configuration;
 using Akka.Hosting;

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using ActorEtcd.Host.Member.Hosting.Json;
+using ActorEtcd.Host.Api.Json;
 using ActorEtcd.Specs.Support;
 using Xunit;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using ActorEtcd.Host.Member.Hosting.Abstractions;
-using ActorEtcd.Host.Member.Hosting.Json;
+using ActorEtcd.Host.Api;
+using ActorEtcd.Host.Api.Json;
 using Xunit;
 
 namespace ActorEtcd.Specs.Host.Member.Hosting;

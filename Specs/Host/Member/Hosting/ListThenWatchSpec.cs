@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorEtcd.Client;
-using ActorEtcd.Host.Member.Hosting.Abstractions;
+using ActorEtcd.Host.Api;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;
 using Akka.Streams;

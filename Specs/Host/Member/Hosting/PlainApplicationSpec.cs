@@ -1,4 +1,7 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Injection;
+using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Hosting.Injection;
 using ActorEtcd.Persistence.Embedding;
 using ActorEtcd.Specs.Host.Member.Embedding;
@@ -66,7 +69,10 @@ public sealed class PlainApplicationSpec : IDisposable
         var builder = TestHosts.NewBuilder();
         builder.Services.AddEtcd(etcd => (etcd.DataDirectory, etcd.ElectionTimeout) = (hasDirectory ? _data.Path : string.Empty, TimeSpan.FromMilliseconds(1)));
 
-        Assert.Contains(named, (await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync())).Message, StringComparison.Ordinal);
+        var refusal = await Record.ExceptionAsync(() => builder.RunAsync());
+
+        Assert.IsType(hasDirectory ? typeof(ConfigurationException) : typeof(ConfigException), refusal);
+        Assert.Contains(named, refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -80,7 +86,7 @@ public sealed class PlainApplicationSpec : IDisposable
         }).BuildServiceProvider();
 
         Assert.Equal(8 << 20, (await services.GetRequiredService<Etcd>().Node).Settings.Store.SegmentCapacity);
-        var node = EmbeddedMember.Get(services.GetRequiredService<EtcdService>().System).System;
+        var node = EmbeddedMember.Get(((EtcdService)services.GetRequiredService<IPlainStore>()).System).System;
         Assert.Equal(8, node.Settings.Config.GetInt("akka.remote.etcd.handshakes-max"));
     }
 

@@ -1,8 +1,8 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Config;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.ServiceDiscovery;
 using ActorEtcd.Specs.Support;
-using Akka.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -62,7 +62,7 @@ public sealed class ReadsBeforeBuildSpec(ReadsBeforeBuildSpec.Store store) : ICl
             return;
         }
 
-        var message = Assert.IsType<ConfigurationException>(failure).Message;
+        var message = Assert.IsType<ConfigException>(failure).Message;
         Assert.Contains($"values: \"{named}\". ", message, StringComparison.Ordinal);
     }
 
@@ -104,7 +104,7 @@ public sealed class ReadsBeforeBuildSpec(ReadsBeforeBuildSpec.Store store) : ICl
         builder.Configuration.AddEtcd("config/");
         Assert.Null(builder.Configuration["Shop:Tax"]);
 
-        var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => builder.RunAsync());
+        var refusal = await Assert.ThrowsAsync<ConfigException>(() => builder.RunAsync());
 
         Assert.Contains("\"Shop:Tax\"", refusal.Message, StringComparison.Ordinal);
     }

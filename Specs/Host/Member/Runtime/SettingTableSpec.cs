@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Embedding;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Server;
@@ -21,7 +22,7 @@ public sealed class SettingTableSpec
 
     [Fact]
     public void Every_row_has_a_property_in_the_options_of_an_application()
-        => Assert.Empty(SettingTable.All.Select(static row => row.Key).Except(EtcdOptions.PropertiesByKey().Keys));
+        => Assert.Empty(SettingTable.All.Select(static row => row.Key).Except(OptionsHocon.PropertiesByKey().Keys));
 
     [Fact]
     public void Released_property_of_the_server_sets_and_shows_the_row_of_its_name()

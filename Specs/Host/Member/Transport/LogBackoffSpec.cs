@@ -1,4 +1,4 @@
-using ActorEtcd.Host.Member.Transport;
+using ActorEtcd.Host.Client.Retry;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 

@@ -5,6 +5,7 @@ using ActorEtcd.Host.Backup.Format;
 using ActorEtcd.Host.Backup.Reading;
 using ActorEtcd.Host.Backup.Targets;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Runtime;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Backup;

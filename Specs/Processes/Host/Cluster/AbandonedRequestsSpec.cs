@@ -1,3 +1,4 @@
+using ActorEtcd.Client;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.V3electionpb;

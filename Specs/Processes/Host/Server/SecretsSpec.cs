@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text;
 using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Routes;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Host.Server;

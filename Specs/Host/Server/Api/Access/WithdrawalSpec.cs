@@ -1,3 +1,4 @@
+using ActorEtcd.Client;
 using ActorEtcd.Host.Server;
 using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;

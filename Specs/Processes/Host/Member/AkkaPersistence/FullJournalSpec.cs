@@ -1,7 +1,7 @@
 using ActorEtcd.Client;
+using ActorEtcd.Host.Api.Backends;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Member.AkkaPersistence;
-using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Specs.Host.Member.AkkaPersistence;
 using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Processes.Support;

@@ -24,7 +24,7 @@ public sealed class EndpointSyncSpec
         string configured, string advertised, string expected)
     {
         var section = EmbeddedSettings.SectionOf(new EtcdOptions { Endpoints = configured }.ToHocon());
-        var settings = RemoteSettings.Read(section)!;
+        var settings = RemoteHocon.Read(section)!;
         var endpoints = settings.EndpointsWith(advertised.Split(','), settings.Client.Endpoints);
         Assert.Equal(expected, string.Join(',', endpoints.Select(static endpoint => endpoint.Text)));
     }

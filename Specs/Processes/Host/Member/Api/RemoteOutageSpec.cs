@@ -213,7 +213,7 @@ public abstract class RemoteOutage(ServerStore store) : IAsyncLifetime
         try
         {
             await UntilAsync("the alarm", () => Other.Health is { IsHealthy: false } health && health.Reason.Contains("NOSPACE", StringComparison.Ordinal));
-            await UntilAsync("the check", () => EtcdHosting.Check(Other.Health).Status == HealthStatus.Degraded);
+            await UntilAsync("the check", () => Other.Health.ToResult().Status == HealthStatus.Degraded);
             await EtcdContract.RefusedAsync(EtcdError.NoSpace, () => Other.PutAsync("a", "1"));
         }
         finally

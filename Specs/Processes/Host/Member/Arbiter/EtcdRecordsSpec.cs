@@ -1,5 +1,6 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Member.Api;
 using ActorEtcd.Host.Member.Arbiter;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Specs.Host.Member.Arbiter;

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorEtcd.Client;
 using ActorEtcd.Host.Config;
 using ActorEtcd.Specs.Host.Member.Embedding;
 using ActorEtcd.Specs.Support;

@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Client.EtcdClient;
+using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Messages;
+using ActorEtcd.Watch;
+using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
+
+namespace ActorEtcd.Host.Api.Backends;
+
+// Each watch has a stream of its own, so that a slow reader pauses only its own watch.
+internal sealed partial class RemoteBackend
+{
+    public async IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
+        WatchRange range, long fromRevision, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var request = KvMapping.WatchOf(range, fromRevision);
+        request.PrevKv = withPrevious;
+        request.Fragment = true;
+
+        // Progress moves the revision at which an idle watch resumes, which would otherwise be compacted in time.
+        request.ProgressNotify = true;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _terminated, RolledBack);
+        var batches = Channel.CreateBounded<ImmutableArray<WatchEvent>>(new BoundedChannelOptions(1) { SingleReader = true, SingleWriter = true });
+        var running = RunWatchAsync(request, batches.Writer, stop.Token, cancellationToken);
+        try
+        {
+            await foreach (var batch in batches.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            {
+                yield return batch;
+            }
+
+            await running.ConfigureAwait(false);
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task RunWatchAsync(
+        Rpc.WatchCreateRequest request, ChannelWriter<ImmutableArray<WatchEvent>> batches, CancellationToken stop, CancellationToken callers)
+    {
+        _demand.OnActivity();
+        try
+        {
+            // Also for a watch of old revisions, whose events must not pass for the cluster's first known revision.
+            var first = await ClusterClient.RetryAsync(() => FirstRevisionAsync(stop).AsTask(), stop).ConfigureAwait(false);
+            request.StartRevision = request.StartRevision == 0 ? first + 1 : request.StartRevision;
+            while (true)
+            {
+                var canceled = await StreamAsync(request, batches, stop).ConfigureAwait(false);
+                await CheckResumableAsync(request, canceled, stop).ConfigureAwait(false);
+                await TimeProvider.System.DelayAsync(Delays.Retry, stop).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure) when (Translate(failure, isIdempotent: true, callers) is { } translated)
+        {
+            var watched = new RangeRequest { Key = request.Key.Memory, RangeEnd = request.RangeEnd.Memory };
+            throw Explained(translated, watched);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // Neither the caller nor the end of the actor system has stopped the watch.
+            throw BackendStore.RevisionWentBack();
+        }
+        finally
+        {
+            batches.Complete();
+        }
+    }
+
+    /// <summary>Passes on events, across failovers, and keeps the request's start revision behind the last one.</summary>
+    /// <returns>The response with which the server cancelled the watch.</returns>
+    private async Task<Rpc.WatchResponse> StreamAsync(Rpc.WatchCreateRequest request, ChannelWriter<ImmutableArray<WatchEvent>> batches, CancellationToken stop)
+    {
+        Rpc.WatchResponse? canceled = null;
+        using var session = new WatchSession(_client);
+        await session.AddAsync(request, HandleAsync).ConfigureAwait(false);
+        await session.RunAsync(stop).ConfigureAwait(false);
+        return canceled ?? throw new OperationCanceledException(stop);
+
+        async Task HandleAsync(Rpc.WatchResponse response)
+        {
+            if (response.Canceled)
+            {
+                canceled = response;
+            }
+            else if (response.Events is [.., { Kv.ModRevision: var last }])
+            {
+                request.StartRevision = last + 1;
+                Observe(last);
+                _demand.OnActivity();
+                await batches.WriteAsync([.. response.Events.Select(KvMapping.EventOf)], stop).ConfigureAwait(false);
+            }
+            else if (WatchSession.IsProgress(response))
+            {
+                request.StartRevision = Math.Max(request.StartRevision, response.Header.Revision + 1);
+            }
+        }
+    }
+
+    private async Task CheckResumableAsync(Rpc.WatchCreateRequest request, Rpc.WatchResponse canceled, CancellationToken stop)
+    {
+        var reason = canceled.CancelReason;
+        if (canceled.CompactRevision != 0)
+        {
+            throw new EtcdException(EtcdError.Compacted);
+        }
+
+        if (reason.EndsWith(EtcdErrors.PermissionDenied.Message, StringComparison.Ordinal) || reason.EndsWith(EtcdErrors.UserEmpty.Message, StringComparison.Ordinal))
+        {
+            // etcd 3.4 gives the same reason for an expired token. A read renews the token, or fails with the true cause.
+            var read = new Rpc.RangeRequest { Key = request.Key, RangeEnd = request.RangeEnd, CountOnly = true };
+            await _client.RetryAsync(EtcdMethods.Range, read, isIdempotent: true, _timeout, stop).ConfigureAwait(false);
+        }
+        else if (!reason.EndsWith(EtcdErrors.TooManyRequests.Message, StringComparison.Ordinal))
+        {
+            throw new EtcdException(EtcdError.WatchCanceled, reason);
+        }
+    }
+}
