@@ -79,27 +79,23 @@ internal sealed partial class RemoteBackend
     private async Task<Rpc.WatchResponse> StreamAsync(Rpc.WatchCreateRequest request, ChannelWriter<ImmutableArray<WatchEvent>> batches, CancellationToken stop)
     {
         Rpc.WatchResponse? canceled = null;
-        using var session = new WatchSession(_client);
+        using var session = new WatchSession();
         await session.AddAsync(request, HandleAsync).ConfigureAwait(false);
-        await session.RunAsync(stop).ConfigureAwait(false);
+        await session.RunAsync(_client, stop).ConfigureAwait(false);
         return canceled ?? throw new OperationCanceledException(stop);
 
         async Task HandleAsync(Rpc.WatchResponse response)
         {
+            request.StartRevision = WatchSession.NextAfter(response, request.StartRevision);
             if (response.Canceled)
             {
                 canceled = response;
             }
             else if (response.Events is [.., { Kv.ModRevision: var last }])
             {
-                request.StartRevision = last + 1;
                 Observe(last);
                 _demand.OnActivity();
                 await batches.WriteAsync([.. response.Events.Select(KvMapping.EventOf)], stop).ConfigureAwait(false);
-            }
-            else if (WatchSession.IsProgress(response))
-            {
-                request.StartRevision = Math.Max(request.StartRevision, response.Header.Revision + 1);
             }
         }
     }

@@ -125,23 +125,23 @@ internal sealed partial class ClusterClient
         catch (GrpcCallException failure)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            bool isRejected = failure.IsUnprocessed || CallOutcomes.IsRefusedForNow(failure.Detail);
-            bool isInterrupted = CallOutcomes.IsInterrupted(failure.Code, failure.Detail);
+            bool mayRepeat = RetryRule.MayRepeat(failure, isIdempotent);
 
             // Auth was enabled after the login: without a token, the server takes the name in a client certificate for the user.
             bool isAnonymous = token == null && _options.User != null && failure.Detail == "etcdserver: permission denied";
             if (isAnonymous || NeedsNewToken(failure.Detail))
             {
-                isRejected = true;
+                mayRepeat = true;
                 ExpireToken(token, failure.Detail);
             }
             else if (LostToAuthChange(failure.Detail))
             {
-                isRejected = true;
+                mayRepeat = true;
                 _lastFailure = failure.Detail;
             }
-            else if (isRejected || isInterrupted)
+            else if (RetryRule.MayRepeat(failure, isIdempotent: true))
             {
+                // Also after a write that is not repeated, so that the next call avoids this member.
                 await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
                 if (CallOutcomes.IsOfContext(failure.Code) && MayBeStale(token))
                 {
@@ -150,7 +150,7 @@ internal sealed partial class ClusterClient
                 }
             }
 
-            throw new ClientRpcException(failure.Code, failure.Detail) { IsTransient = isRejected || (isIdempotent && isInterrupted) };
+            throw new ClientRpcException(failure.Code, failure.Detail) { IsTransient = mayRepeat };
         }
         finally
         {

@@ -7,10 +7,7 @@ using Google.Protobuf;
 
 namespace ActorEtcd.Host.Client.EtcdClient;
 
-/// <summary>
-/// A cluster client with endpoint failover. Reads are retried until their deadline; a write is retried only if no server can have
-/// received it.
-/// </summary>
+/// <summary>A cluster client with endpoint failover, by the <see cref="RetryRule"/>.</summary>
 internal sealed partial class ClusterClient : IAsyncDisposable
 {
     // Repeated from the server's error table, which is too slow to build for one command.
@@ -165,9 +162,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                     continue;
                 }
 
-                bool mayRepeat = failure.Code == StatusCode.Unavailable && (isRead || failure.IsUnprocessed)
-                    && failure.Detail != CallOutcomes.StandbyStale;
-                if (!(mayRepeat || MayTryNext(failure, attempt)) || attempt >= AttemptsMax)
+                if (!RetryRule.ShouldRepeat(failure, isRead, attempt < Endpoints.Count) || attempt >= AttemptsMax)
                 {
                     throw new ClientRpcException(failure.Code, failure.Detail);
                 }
@@ -210,7 +205,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                 await call.WriteAsync(request).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 return await read(call).ConfigureAwait(false);
             }
-            catch (GrpcCallException failure) when (MayTryNext(failure, attempt) && _channel is { } channel)
+            catch (GrpcCallException failure) when (attempt < Endpoints.Count && _channel is { } channel
+                && RetryRule.ShouldRepeat(failure, isIdempotent: false, hasUntriedEndpoint: true))
             {
                 await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
             }
@@ -232,12 +228,6 @@ internal sealed partial class ClusterClient : IAsyncDisposable
         _isDisposed = true;
         return Interlocked.Exchange(ref _channel, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
-
-    // A learner, a member without a leader or one that cannot reach its source refuses a call before it has any effect.
-    private bool MayTryNext(GrpcCallException failure, int attempt) => attempt < Endpoints.Count
-        && (failure.Detail == EtcdErrors.NoLeader.Message
-            || failure.Detail == CallOutcomes.StandbyStale
-            || failure.Detail == EtcdErrors.NotSupportedForLearner.Message);
 
     /// <exception cref="ClientRpcException">The request is larger than allowed.</exception>
     private void CheckSize(int size)
@@ -311,7 +301,7 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                 return;
             }
             catch (GrpcCallException failure)
-                when ((failure.Code == StatusCode.Unavailable || MayTryNext(failure, attempt)) && !deadline.IsOver)
+                when (RetryRule.ShouldRepeat(failure, isIdempotent: true, attempt < Endpoints.Count) && !deadline.IsOver)
             {
                 await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
                 await Task.Delay(RetryPause).ConfigureAwait(false);

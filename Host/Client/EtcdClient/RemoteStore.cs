@@ -85,9 +85,9 @@ internal sealed class RemoteStore(ClusterClient client) : ILeaseStore, IKeyStore
         WatchRange range, long fromRevision, Func<WatchEvent, ValueTask<bool>> handler, CancellationToken cancellationToken)
     {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var watches = new WatchSession(client);
+        using var watches = new WatchSession();
         await watches.AddAsync(KvMapping.WatchOf(range, fromRevision), HandleAsync).ConfigureAwait(false);
-        await watches.RunAsync(done.Token).ConfigureAwait(false);
+        await watches.RunAsync(client, done.Token).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
 
         async Task HandleAsync(Rpc.WatchResponse response)

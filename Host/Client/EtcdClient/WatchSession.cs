@@ -15,7 +15,6 @@ namespace ActorEtcd.Host.Client.EtcdClient;
 /// </remarks>
 internal sealed class WatchSession : IDisposable
 {
-    private readonly ClusterClient _client;
     private readonly SemaphoreSlim _writing = new(1);
     private ImmutableList<Watch> _watches = [];
     private DuplexCall<WatchRequest, WatchResponse>? _call;
@@ -23,14 +22,18 @@ internal sealed class WatchSession : IDisposable
     private int _progressRequests;
     private Task? _running;
 
-    public WatchSession(ClusterClient client)
-    {
-        _client = client;
-    }
-
     /// <summary>Whether the response is a progress notification.</summary>
     public static bool IsProgress(WatchResponse response)
         => response is { Events.Count: 0, Canceled: false, Created: false, CompactRevision: 0, Header.Revision: not 0 };
+
+    /// <summary>The revision at which a watch resumes after a whole response, if that was <paramref name="next"/>.</summary>
+    /// <remarks>Progress of the whole stream does not count, because etcd has sent it ahead of pending events.</remarks>
+    public static long NextAfter(WatchResponse response, long next) => response switch
+    {
+        { Events: [.., var last] } => Math.Max(next, last.Kv.ModRevision + 1),
+        { WatchId: >= 0 } when IsProgress(response) => Math.Max(next, response.Header.Revision + 1),
+        _ => next,
+    };
 
     /// <summary>Why the server cancelled a watch.</summary>
     public static string ReasonOf(WatchResponse response)
@@ -55,9 +58,9 @@ internal sealed class WatchSession : IDisposable
     public void Dispose() => _writing.Dispose();
 
     /// <summary>Starts the session in the background. Call it once.</summary>
-    public void Start(CancellationToken cancel, Action<Exception> onFailure)
+    public void Start(ClusterClient client, CancellationToken cancel, Action<Exception> onFailure)
     {
-        _running ??= RunAsync(cancel).ContinueWith(
+        _running ??= RunAsync(client, cancel).ContinueWith(
             run => onFailure(run.Exception!.InnerException!),
             cancel,
             TaskContinuationOptions.OnlyOnFaulted,
@@ -65,11 +68,11 @@ internal sealed class WatchSession : IDisposable
     }
 
     /// <summary>Runs until no watch is left or <paramref name="cancel"/> is cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancel)
+    public async Task RunAsync(ClusterClient client, CancellationToken cancel)
     {
         try
         {
-            await ClusterClient.RetryAsync(() => _client.AttemptAsync(StreamAsync, isIdempotent: true, cancel), cancel).ConfigureAwait(false);
+            await ClusterClient.RetryAsync(() => client.AttemptAsync(StreamAsync, isIdempotent: true, cancel), cancel).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -78,22 +81,38 @@ internal sealed class WatchSession : IDisposable
 
         async Task<bool> StreamAsync(GrpcChannel channel, IReadOnlyList<KeyValuePair<string, string>>? metadata)
         {
-            using var leave = CancellationTokenSource.CreateLinkedTokenSource(cancel, _client.AbandonmentOf(channel));
-            await using var call = channel.Duplex(EtcdMethods.Watch, cancellationToken: leave.Token, metadata: metadata);
+            using var leave = CancellationTokenSource.CreateLinkedTokenSource(cancel, client.AbandonmentOf(channel));
             try
             {
-                await ChangeAsync(() => Begin(call)).ConfigureAwait(false);
-                await ReadAsync(call, leave.Token).ConfigureAwait(false);
+                await RunOnAsync(channel, leave.Token, metadata, client.NeedsNewToken).ConfigureAwait(false);
                 return true;
             }
             catch (OperationCanceledException) when (leave.IsCancellationRequested && !cancel.IsCancellationRequested)
             {
                 throw new GrpcCallException(StatusCode.Unavailable, "the client has moved to another endpoint");
             }
-            finally
-            {
-                _call = null;
-            }
+        }
+    }
+
+    /// <summary>Runs on one stream until no watch is left. After a failure, a further call resumes the watches.</summary>
+    /// <param name="needsNewToken">Whether a watch that was cancelled for this reason can resume after a login.</param>
+    /// <exception cref="GrpcCallException">The stream broke.</exception>
+    public async Task RunOnAsync(
+        GrpcChannel channel,
+        CancellationToken cancel,
+        IReadOnlyList<KeyValuePair<string, string>>? metadata = null,
+        Predicate<string>? needsNewToken = null)
+    {
+        var call = channel.Duplex(EtcdMethods.Watch, cancellationToken: cancel, metadata: metadata);
+        await using var closing = call.ConfigureAwait(false);
+        try
+        {
+            await ChangeAsync(() => Begin(call)).ConfigureAwait(false);
+            await ReadAsync(call, needsNewToken, cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            _call = null;
         }
     }
 
@@ -142,12 +161,13 @@ internal sealed class WatchSession : IDisposable
         (_call, _unconfirmed) = (call, null);
     }
 
-    private async Task ReadAsync(DuplexCall<WatchRequest, WatchResponse> call, CancellationToken cancel)
+    private async Task ReadAsync(
+        DuplexCall<WatchRequest, WatchResponse> call, Predicate<string>? needsNewToken, CancellationToken cancel)
     {
         while (_watches.Any(static watch => !watch.IsOver))
         {
             var response = await call.ReadAsync(cancel).ConfigureAwait(false);
-            if (response.Canceled && _client.NeedsNewToken(response.CancelReason))
+            if (response.Canceled && needsNewToken?.Invoke(response.CancelReason) == true)
             {
                 // The token belongs to the stream, so all watches resume on a new one.
                 throw new GrpcCallException(StatusCode.Unauthenticated, response.CancelReason);
@@ -216,15 +236,7 @@ internal sealed class WatchSession : IDisposable
                 (response, _fragments) = (_fragments, null);
             }
 
-            if (response.Events.Count > 0)
-            {
-                _next = response.Events[^1].Kv.ModRevision + 1;
-            }
-            else if (IsProgress(response))
-            {
-                _next = Math.Max(_next, response.Header.Revision + 1);
-            }
-
+            _next = NextAfter(response, _next);
             await handle(response).ConfigureAwait(false);
         }
     }

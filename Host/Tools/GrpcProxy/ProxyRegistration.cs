@@ -113,18 +113,17 @@ internal sealed class ProxyRegistration : IAsyncDisposable
 
         _known = known;
         var channel = await _upstream.PickAsync(CallContext.Own(RequestTimeout, _stop.Token));
-        await using var call = channel.Duplex(EtcdMethods.Watch, cancellationToken: _stop.Token);
-        await call.WriteAsync(new WatchRequest
-        {
-            CreateRequest = new WatchCreateRequest { Key = prefix, RangeEnd = end, StartRevision = list.Header.Revision + 1 },
-        });
-        while (await call.ReadAsync(_stop.Token) is { Canceled: false } response)
+        using var session = new WatchSession();
+        await session.AddAsync(new() { Key = prefix, RangeEnd = end, StartRevision = list.Header.Revision + 1 }, response =>
         {
             foreach (var watchEvent in response.Events)
             {
                 _known = Take(_known, watchEvent.Kv, watchEvent.Type == Event.Types.EventType.Delete);
             }
-        }
+
+            return Task.CompletedTask;
+        });
+        await session.RunOnAsync(channel, _stop.Token);
     }
 
     // Values that are not proxy registrations are ignored.

@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Retry;
@@ -149,19 +150,13 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         var revision = response.Header?.Revision ?? 0;
         seen.Add(revision);
         space.Out(response.Events);
-        var isLive = response.Created && revision < _next;
-        if (response.Events.Count > 0)
+        var isLive = response switch
         {
-            var last = response.Events[^1].Kv.ModRevision;
-            isLive = last == revision;
-            _next = Math.Max(_next, last + 1);
-        }
-        else if (response is { Created: false, Canceled: false, WatchId: not NoWatchId })
-        {
-            isLive = true;
-            _next = Math.Max(_next, revision + 1);
-        }
-
+            { Events: [.., var last] } => last.Kv.ModRevision == revision,
+            { Created: true } => revision < _next,
+            _ => response is { Canceled: false, WatchId: not NoWatchId },
+        };
+        _next = WatchSession.NextAfter(response, _next);
         var handled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         owner.Tell(new UpstreamResponse(this, response, _next, isLive, handled));
         await handled.Task.WaitAsync(_stop.Token);

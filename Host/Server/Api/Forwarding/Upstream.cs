@@ -6,8 +6,8 @@ using ActorEtcd.Host.Client.GrpcClient;
 namespace ActorEtcd.Host.Server.Api.Forwarding;
 
 /// <summary>
-/// The cluster behind the proxy: one connection per endpoint, used round-robin, skipping unreachable ones. Reads fail over to the next
-/// endpoint; a write does only if no server can have received it.
+/// The cluster behind the proxy: one connection per endpoint, used round-robin, skipping unreachable ones. Calls fail over by the
+/// <see cref="RetryRule"/>.
 /// </summary>
 internal sealed class Upstream : IAsyncDisposable
 {
@@ -87,16 +87,14 @@ internal sealed class Upstream : IAsyncDisposable
             }
             catch (GrpcCallException failure)
             {
-                var hasNoLeader = failure.Detail == EtcdErrors.NoLeader.Message;
-                if (hasNoLeader || failure.Code == StatusCode.DeadlineExceeded)
+                if (failure.Detail == EtcdErrors.NoLeader.Message || failure.Code == StatusCode.DeadlineExceeded)
                 {
                     endpoint?.Suspect(SuspectFor);
                 }
 
-                var isTransient = failure.Code == StatusCode.Unavailable && (_options.WaitsForStandby || failure.Detail != EtcdErrors.StandbyLoading.Message);
-                var mayTryNext = failure.IsUnprocessed || (hasNoLeader && attempt < _endpoints.Length);
-                var isStale = failure.Detail == CallOutcomes.StandbyStale && attempt >= _endpoints.Length;
-                if (!isTransient || isStale || !(mayRepeat || mayTryNext) || Environment.TickCount64 >= giveUpAt)
+                var isLoading = !_options.WaitsForStandby && failure.Detail == EtcdErrors.StandbyLoading.Message;
+                if (isLoading || !RetryRule.ShouldRepeat(failure, mayRepeat, attempt < _endpoints.Length)
+                    || Environment.TickCount64 >= giveUpAt)
                 {
                     throw StatusOf(failure).ToException();
                 }

@@ -126,10 +126,10 @@ internal sealed class MirrorCommand
     private async Task FollowAsync(long start)
     {
         var (key, end) = KeyRange.Of(_prefix, isPrefix: true, isFrom: false);
-        using var session = new WatchSession(_source);
+        using var session = new WatchSession();
         var request = new WatchCreateRequest { Key = key, RangeEnd = end, StartRevision = start, Fragment = true };
         await session.AddAsync(request, ApplyAsync).ConfigureAwait(false);
-        await session.RunAsync(_context.Console.Terminated).ConfigureAwait(false);
+        await session.RunAsync(_source, _context.Console.Terminated).ConfigureAwait(false);
     }
 
     /// <summary>Applies each revision's changes in one transaction, split if they exceed <c>--max-txn-ops</c>.</summary>

@@ -21,9 +21,9 @@ internal static class WatchCommand
 
         var arguments = WatchArguments.Of(context);
         await using var client = await context.ConnectAsync(isBlocking: false).ConfigureAwait(false);
-        using var session = new WatchSession(client);
+        using var session = new WatchSession();
         await session.AddAsync(arguments.Request, response => PrintAsync(context, response, arguments.Command)).ConfigureAwait(false);
-        await session.RunAsync(context.Console.Terminated).ConfigureAwait(false);
+        await session.RunAsync(client, context.Console.Terminated).ConfigureAwait(false);
         throw context.Console.Terminated.IsCancellationRequested
             ? new OperationCanceledException(context.Console.Terminated)
             : new CtlException(CtlExit.Interrupted, "watch is canceled by the server");
@@ -32,7 +32,7 @@ internal static class WatchCommand
     private static async Task InteractiveAsync(CtlContext context)
     {
         await using var client = await context.ConnectAsync(isBlocking: false).ConfigureAwait(false);
-        using var session = new WatchSession(client);
+        using var session = new WatchSession();
         while (true)
         {
             string? line = await context.Console.Lines.ReadTerminatedLineAsync().ConfigureAwait(false);
@@ -41,11 +41,11 @@ internal static class WatchCommand
                 throw new CtlException(CtlExit.InvalidInput, $"{(context.Version.Minor > 4 ? "error" : "Error")} reading watch request line: EOF");
             }
 
-            await LineAsync(context, session, line).ConfigureAwait(false);
+            await LineAsync(context, client, session, line).ConfigureAwait(false);
         }
     }
 
-    private static async Task LineAsync(CtlContext context, WatchSession session, string line)
+    private static async Task LineAsync(CtlContext context, ClusterClient client, WatchSession session, string line)
     {
         var words = WordSplitter.Split(line);
         switch (words)
@@ -57,7 +57,7 @@ internal static class WatchCommand
                 Refuse(context, $"Invalid command {line} (command type or key is not provided)");
                 break;
             case ["watch", ..]:
-                await AddAsync(context, session, line, words[1..]).ConfigureAwait(false);
+                await AddAsync(context, client, session, line, words[1..]).ConfigureAwait(false);
                 break;
             case ["progress", ..]:
                 await session.RequestProgressAsync().ConfigureAwait(false);
@@ -68,7 +68,8 @@ internal static class WatchCommand
         }
     }
 
-    private static async Task AddAsync(CtlContext context, WatchSession session, string line, List<string> words)
+    private static async Task AddAsync(
+        CtlContext context, ClusterClient client, WatchSession session, string line, List<string> words)
     {
         WatchArguments arguments;
         try
@@ -82,7 +83,7 @@ internal static class WatchCommand
         }
 
         await session.AddAsync(arguments.Request, response => PrintAsync(context, response, arguments.Command)).ConfigureAwait(false);
-        session.Start(context.Console.Terminated, failure =>
+        session.Start(client, context.Console.Terminated, failure =>
         {
             context.Error($"Error: {failure.Message}");
             context.Console.Error.Flush();

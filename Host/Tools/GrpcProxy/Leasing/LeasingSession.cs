@@ -1,4 +1,5 @@
 using ActorEtcd.Concurrency;
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
 using ActorEtcd.Host.Client.Retry;
@@ -186,42 +187,34 @@ internal sealed class LeasingSession : IAsyncDisposable
     /// </summary>
     private async Task WatchAsync(long next, CancellationToken cancellation)
     {
+        var keys = _space.In(_leasingKeys.All);
+        using var session = new WatchSession();
+        await session.AddAsync(new() { Key = keys.Key, RangeEnd = keys.End, StartRevision = next, ProgressNotify = true }, Handle);
         while (true)
         {
             try
             {
                 var channel = await _upstream.PickAsync(CallContext.Own(timeout: null, cancellation));
-                await using var call = channel.Duplex(EtcdMethods.Watch, cancellationToken: cancellation);
-                var keys = _space.In(_leasingKeys.All);
-                await call.WriteAsync(new WatchRequest
-                {
-                    CreateRequest = new WatchCreateRequest { Key = keys.Key, RangeEnd = keys.End, StartRevision = next, ProgressNotify = true },
-                });
-                while (true)
-                {
-                    var response = await call.ReadAsync(cancellation);
-                    if (response.Canceled)
-                    {
-                        if (response.CompactRevision == 0)
-                        {
-                            // The watch was rejected, and an immediate retry would be too.
-                            Suspend();
-                        }
-
-                        return;
-                    }
-
-                    _space.Out(response.Events);
-                    Take(response.Events);
-                    next = response.Events.Count > 0 ? response.Events[^1].Kv.ModRevision + 1
-                        : response.Created ? next
-                        : Math.Max(next, response.Header.Revision + 1);
-                }
+                await session.RunOnAsync(channel, cancellation);
+                return;
             }
             catch (Exception failure) when (failure is GrpcStatusException or GrpcCallException)
             {
                 await Retry.WaitAsync(_time, cancellation);
             }
+        }
+
+        Task Handle(WatchResponse response)
+        {
+            if (response is { Canceled: true, CompactRevision: 0 })
+            {
+                // The watch was rejected, and an immediate retry would be too.
+                Suspend();
+            }
+
+            _space.Out(response.Events);
+            Take(response.Events);
+            return Task.CompletedTask;
         }
     }
 

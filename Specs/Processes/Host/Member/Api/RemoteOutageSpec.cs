@@ -161,10 +161,10 @@ public abstract class RemoteOutage(ServerStore store) : IAsyncLifetime
         });
         var events = Channel.CreateUnbounded<Rpc.WatchResponse>();
         using var stop = new CancellationTokenSource(Timeout);
-        using var session = new WatchSession(client);
+        using var session = new WatchSession();
         var create = new Rpc.WatchCreateRequest { Key = ByteString.CopyFromUtf8("a"), StartRevision = await Other.PutAsync("a", "1") };
         await session.AddAsync(create, response => events.Writer.WriteAsync(response).AsTask());
-        var watching = session.RunAsync(stop.Token);
+        var watching = session.RunAsync(client, stop.Token);
         await events.Reader.ReadAsync(stop.Token);
         proxy.Freeze();
         var write = client.RetryWithinAsync(EtcdMethods.Put, new Rpc.PutRequest { Key = ByteString.CopyFromUtf8("b") }, isIdempotent: false, Timeout, stop.Token);

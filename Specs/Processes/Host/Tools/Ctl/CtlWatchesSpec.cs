@@ -25,7 +25,7 @@ public sealed class CtlWatchesSpec
         using var link = new TcpProxy(proxy?.Port ?? server.Process.Settings.ClientPort);
         await using var client = ClusterClient.Create(new() { Endpoints = [ClientEndpoint.Parse(link.Url)] });
         using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        using var session = new WatchSession(client);
+        using var session = new WatchSession();
         string[] keys = [.. Enumerable.Range(0, 10).Select(static number => $"key{number}")];
         var seen = keys.Append("reversed").ToDictionary(key => key, _ => Channel.CreateUnbounded<WatchResponse>());
         foreach (var key in (string[])[.. keys[..5], "reversed", .. keys[5..]])
@@ -36,7 +36,7 @@ public sealed class CtlWatchesSpec
                 response => seen[key].Writer.WriteAsync(response).AsTask());
         }
 
-        var running = session.RunAsync(stop.Token);
+        var running = session.RunAsync(client, stop.Token);
         foreach (var value in (string[])["before", "after"])
         {
             foreach (var key in keys)
