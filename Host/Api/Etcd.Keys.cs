@@ -98,7 +98,8 @@ public abstract partial class Etcd
         return new EtcdTransactionResult(done.Succeeded, done.Revision, Detach(done.Responses));
     }
 
-    internal static ImmutableArray<EtcdEntry> EntriesOf(RangeResult result) => [.. result.Kvs.Select(EtcdEntry.Of)];
+    internal static ImmutableArray<EtcdEntry> EntriesOf(RangeResult result)
+        => ImmutableArray.CreateRange(result.Kvs, EtcdEntry.Of);
 
     // A node's records are slices of its segments, which a result would keep mapped and Hyperion would write whole.
     private static ImmutableArray<OpResult> Detach(ImmutableArray<OpResult> results)

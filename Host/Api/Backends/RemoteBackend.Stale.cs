@@ -24,7 +24,7 @@ internal sealed partial class RemoteBackend
             {
                 await using var member = await _client.ForAsync(endpoint).ConfigureAwait(false);
                 var response = await member.CallAsync(EtcdMethods.Range, request, StaleTimeout).ConfigureAwait(false);
-                return KvMapping.ResultOf(response, response.Header.Revision);
+                return (RangeResult)KvMapping.ResultOf(range, response);
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {

@@ -60,7 +60,14 @@ internal sealed partial class RemoteBackend : IEtcdBackend
         {
             // Watches that were created before the first contact must start before this request.
             await FirstRevisionAsync(either.Token).ConfigureAwait(false);
-            var result = await SendAsync(request, isRead, either.Token).ConfigureAwait(false);
+            if (request is TxnRequest txn)
+            {
+                // Refuses what the codec cannot write. The server applies its own limit.
+                RequestValidation.Check(txn, int.MaxValue);
+            }
+
+            var result = await _client.RetryWithinAsync(KvMethods.Of(request), request, isRead, _timeout, either.Token)
+                .ConfigureAwait(false);
             Observe(result.Revision);
             return result;
         }
@@ -223,30 +230,6 @@ internal sealed partial class RemoteBackend : IEtcdBackend
         }
     }
 
-    private async Task<OpResult> SendAsync(RequestOp request, bool isRead, CancellationToken cancellationToken)
-    {
-        switch (request)
-        {
-            case RangeRequest:
-                var range = await CallWithAsync(EtcdMethods.Range, KvMapping.MessageOf(request, Rpc.RangeRequest.Parser)).ConfigureAwait(false);
-                return KvMapping.ResultOf(range, range.Header.Revision);
-            case PutRequest:
-                var put = await CallWithAsync(EtcdMethods.Put, KvMapping.MessageOf(request, Rpc.PutRequest.Parser)).ConfigureAwait(false);
-                return KvMapping.ResultOf(put, put.Header.Revision);
-            case DeleteRangeRequest:
-                var delete = await CallWithAsync(EtcdMethods.DeleteRange, KvMapping.MessageOf(request, Rpc.DeleteRangeRequest.Parser)).ConfigureAwait(false);
-                return KvMapping.ResultOf(delete, delete.Header.Revision);
-            default:
-                // Refuses what the codec cannot write. The server applies its own limit.
-                RequestValidation.Check((TxnRequest)request, int.MaxValue);
-                var txn = await CallWithAsync(EtcdMethods.Txn, KvMapping.MessageOf(request, Rpc.TxnRequest.Parser)).ConfigureAwait(false);
-                return KvMapping.ResultOf(txn, txn.Header.Revision);
-        }
-
-        Task<TResponse> CallWithAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest message)
-            => _client.RetryWithinAsync(method, message, isRead, _timeout, cancellationToken);
-    }
-
     private async ValueTask<long> FirstRevisionAsync(CancellationToken cancellationToken)
     {
         if (KnownRevision == 0)
@@ -260,11 +243,12 @@ internal sealed partial class RemoteBackend : IEtcdBackend
     // An empty transaction needs no permission.
     private async Task<long> ReadRevisionAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var response = await _client
-            .RetryWithinAsync(EtcdMethods.Txn, new Rpc.TxnRequest(), isIdempotent: true, timeout, cancellationToken)
+        RequestOp empty = new TxnRequest([], [], []);
+        var result = await _client
+            .RetryWithinAsync(KvMethods.Of(empty), empty, isIdempotent: true, timeout, cancellationToken)
             .ConfigureAwait(false);
-        Observe(response.Header.Revision);
-        return response.Header.Revision;
+        Observe(result.Revision);
+        return result.Revision;
     }
 
     private void Observe(long revision)

@@ -33,25 +33,8 @@ internal static class KvMapping
         RecordOf(change.Kv),
         change.PrevKv is { } previous ? RecordOf(previous) : default);
 
-    public static RangeResult ResultOf(Rpc.RangeResponse range, long revision) => new(revision, [.. range.Kvs.Select(RecordOf)], range.More, range.Count);
-
-    public static PutResult ResultOf(Rpc.PutResponse put, long revision)
-        => put.PrevKv is { } previous ? new PutResult(revision, RecordOf(previous)) : new PutResult(revision, null);
-
-    public static DeleteRangeResult ResultOf(Rpc.DeleteRangeResponse delete, long revision)
-        => new(revision, delete.Deleted, [.. delete.PrevKvs.Select(RecordOf)]);
-
-    public static TxnResult ResultOf(Rpc.TxnResponse txn, long revision)
-        => new(revision, txn.Succeeded, [.. txn.Responses.Select(response => ResultOf(response, revision))]);
-
-    private static OpResult ResultOf(Rpc.ResponseOp response, long revision) => response switch
-    {
-        { ResponseRange: { } range } => ResultOf(range, revision),
-        { ResponseTxn: { } txn } => ResultOf(txn, revision),
-        { ResponseDeleteRange: { } delete } => ResultOf(delete, revision),
-        { ResponsePut: { } put } => ResultOf(put, revision),
-        _ => new PutResult(revision, null),
-    };
+    public static OpResult ResultOf(RequestOp request, IMessage response)
+        => KvMethods.Of(request).Adopt!(response.ToByteArray());
 
     private static ReadOnlyMemory<byte> RecordOf(Protos.Mvccpb.KeyValue kv) => kv.ToByteArray();
 }

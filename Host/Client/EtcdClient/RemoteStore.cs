@@ -67,7 +67,7 @@ internal sealed class RemoteStore(ClusterClient client) : ILeaseStore, IKeyStore
             var message = KvMapping.MessageOf(request, Rpc.RangeRequest.Parser);
             var response = await CallAsync(EtcdMethods.Range, message, cancellationToken).ConfigureAwait(false);
             LastHeader = response.Header;
-            return KvMapping.ResultOf(response, response.Header.Revision);
+            return (RangeResult)KvMapping.ResultOf(request, response);
         }
         catch (ClientRpcException failure) when (failure.Is(Grpc.EtcdErrors.Compacted))
         {
@@ -78,7 +78,7 @@ internal sealed class RemoteStore(ClusterClient client) : ILeaseStore, IKeyStore
     public async Task<TxnResult> TxnAsync(TxnRequest request, CancellationToken cancellationToken)
     {
         var response = await CallAsync(EtcdMethods.Txn, KvMapping.MessageOf(request, Rpc.TxnRequest.Parser), cancellationToken).ConfigureAwait(false);
-        return KvMapping.ResultOf(response, response.Header.Revision);
+        return (TxnResult)KvMapping.ResultOf(request, response);
     }
 
     public async Task WatchUntilAsync(

@@ -1,0 +1,15 @@
+namespace ActorEtcd.Specs.Benchmarks.Clients;
+
+/// <summary>A client library, used as its own manual suggests.</summary>
+internal interface IContender : IDisposable
+{
+    Task PutAsync(string key, string value);
+
+    Task GetAsync(string key);
+
+    /// <returns>The number of keys.</returns>
+    Task<int> GetPrefixAsync(string prefix);
+
+    /// <summary>Takes and releases a lock this many times.</summary>
+    Task ContendAsync(string name, int turns);
+}
