@@ -1,5 +1,5 @@
 // With --instance this is one instance of the service. Without, it is the gateway, which launches three of them.
-// See docs/embedding/applications.md.
+// See docs/embedding/sample.md.
 using ActorEtcd.Client;
 using ActorEtcd.Samples.Cart;
 
