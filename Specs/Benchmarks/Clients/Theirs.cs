@@ -8,8 +8,8 @@ namespace ActorEtcd.Specs.Benchmarks.Clients;
 
 internal sealed class Theirs(string endpoint) : IContender
 {
-    private readonly EtcdClient _etcd
-        = new(endpoint, configureChannelOptions: static channel => channel.Credentials = ChannelCredentials.Insecure);
+    private readonly EtcdClient _etcd = new(endpoint, configureChannelOptions: static channel =>
+        (channel.Credentials, channel.MaxReceiveMessageSize) = (ChannelCredentials.Insecure, null));
 
     public Task PutAsync(string key, string value) => _etcd.PutAsync(key, value);
 
