@@ -19,7 +19,7 @@ app.MapPut("/greeting/{text}", static async (IEtcd etcd, string text) =>
     await etcd.PutAsync("config/Greeting", text);
 });
 app.MapGet("/leader", static async (IEtcd etcd) => (string?)await etcd.GetAsync("last-job") ?? "");
-app.MapGet("/visit", static async (IEtcd etcd) =>
+app.MapGet("/visit", static async Task<Visits> (IEtcd etcd) =>
 {
     await using var held = await etcd.LockAsync("visit");
     return await etcd.UpdateAsync<Visits>("visits", static old => new((old?.Count ?? 0) + 1), Json.Default.Options);

@@ -28,21 +28,24 @@ internal sealed partial class RemoteBackend
         var running = RunWatchAsync(request, batches.Writer, stop.Token, cancellationToken);
         try
         {
-            await foreach (var batch in batches.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            // A cancellation completes the channel.
+            await foreach (var batch in batches.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 yield return batch;
             }
-
-            await running.ConfigureAwait(false);
         }
         finally
         {
             await stop.CancelAsync().ConfigureAwait(false);
-            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        throw await running.ConfigureAwait(false);
     }
 
-    private async Task RunWatchAsync(
+    /// <returns>Why the watch has ended. It is thrown only if the reader still listens.</returns>
+    private async Task<Exception> RunWatchAsync(
         Rpc.WatchCreateRequest request, ChannelWriter<ImmutableArray<WatchEvent>> batches, CancellationToken stop, CancellationToken callers)
     {
         _demand.OnActivity();
@@ -51,9 +54,8 @@ internal sealed partial class RemoteBackend
             // Also for a watch of old revisions, whose events must not pass for the cluster's first known revision.
             var first = await ClusterClient.RetryAsync(() => FirstRevisionAsync(stop).AsTask(), stop).ConfigureAwait(false);
             request.StartRevision = request.StartRevision == 0 ? first + 1 : request.StartRevision;
-            while (true)
+            while (await StreamAsync(request, batches, stop).ConfigureAwait(false) is { } canceled)
             {
-                var canceled = await StreamAsync(request, batches, stop).ConfigureAwait(false);
                 await CheckResumableAsync(request, canceled, stop).ConfigureAwait(false);
                 await TimeProvider.System.DelayAsync(Delays.Retry, stop).ConfigureAwait(false);
             }
@@ -61,28 +63,30 @@ internal sealed partial class RemoteBackend
         catch (Exception failure) when (Translate(failure, isIdempotent: true, callers) is { } translated)
         {
             var watched = new RangeRequest { Key = request.Key.Memory, RangeEnd = request.RangeEnd.Memory };
-            throw Explained(translated, watched);
+            return Explained(translated, watched);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Neither the caller nor the end of the actor system has stopped the watch.
-            throw BackendStore.RevisionWentBack();
+            // The same as a stop between two responses.
         }
         finally
         {
             batches.Complete();
         }
+
+        // If neither the caller nor the store's end has stopped the watch, a rollback has.
+        return Translate(new OperationCanceledException(), isIdempotent: true, callers) ?? BackendStore.RevisionWentBack();
     }
 
     /// <summary>Passes on events, across failovers, and keeps the request's start revision behind the last one.</summary>
-    /// <returns>The response with which the server cancelled the watch.</returns>
-    private async Task<Rpc.WatchResponse> StreamAsync(Rpc.WatchCreateRequest request, ChannelWriter<ImmutableArray<WatchEvent>> batches, CancellationToken stop)
+    /// <returns>The response with which the server cancelled the watch; null after a stop.</returns>
+    private async Task<Rpc.WatchResponse?> StreamAsync(Rpc.WatchCreateRequest request, ChannelWriter<ImmutableArray<WatchEvent>> batches, CancellationToken stop)
     {
         Rpc.WatchResponse? canceled = null;
         using var session = new WatchSession();
         await session.AddAsync(request, HandleAsync).ConfigureAwait(false);
         await session.RunAsync(_client, stop).ConfigureAwait(false);
-        return canceled ?? throw new OperationCanceledException(stop);
+        return canceled;
 
         async Task HandleAsync(Rpc.WatchResponse response)
         {

@@ -85,16 +85,19 @@ internal sealed class WatchSession : IDisposable
             try
             {
                 await RunOnAsync(channel, leave.Token, metadata, client.NeedsNewToken).ConfigureAwait(false);
-                return true;
             }
-            catch (OperationCanceledException) when (leave.IsCancellationRequested && !cancel.IsCancellationRequested)
+            catch (OperationCanceledException) when (leave.IsCancellationRequested)
             {
-                throw new GrpcCallException(StatusCode.Unavailable, "the client has moved to another endpoint");
+                // The same as a cancellation between two responses.
             }
+
+            return leave.IsCancellationRequested && !cancel.IsCancellationRequested
+                ? throw new GrpcCallException(StatusCode.Unavailable, "the client has moved to another endpoint")
+                : true;
         }
     }
 
-    /// <summary>Runs on one stream until no watch is left. After a failure, a further call resumes the watches.</summary>
+    /// <summary>Like <see cref="RunAsync"/>, on one stream. After a failure, a further call resumes the watches.</summary>
     /// <param name="needsNewToken">Whether a watch that was cancelled for this reason can resume after a login.</param>
     /// <exception cref="GrpcCallException">The stream broke.</exception>
     public async Task RunOnAsync(
@@ -166,7 +169,15 @@ internal sealed class WatchSession : IDisposable
     {
         while (_watches.Any(static watch => !watch.IsOver))
         {
-            var response = await call.ReadAsync(cancel).ConfigureAwait(false);
+            // Each lock ends its watches by cancellation. An exception would be thrown again by every caller.
+            var reading = call.ReadAsync(cancel).AsTask();
+            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (cancel.IsCancellationRequested)
+            {
+                return;
+            }
+
+            var response = await reading.ConfigureAwait(false);
             if (response.Canceled && needsNewToken?.Invoke(response.CancelReason) == true)
             {
                 // The token belongs to the stream, so all watches resume on a new one.

@@ -124,6 +124,7 @@ internal sealed class ProxyRegistration : IAsyncDisposable
             return Task.CompletedTask;
         });
         await session.RunOnAsync(channel, _stop.Token);
+        _stop.Token.ThrowIfCancellationRequested();
     }
 
     // Values that are not proxy registrations are ignored.

@@ -196,6 +196,7 @@ internal sealed class LeasingSession : IAsyncDisposable
             {
                 var channel = await _upstream.PickAsync(CallContext.Own(timeout: null, cancellation));
                 await session.RunOnAsync(channel, cancellation);
+                cancellation.ThrowIfCancellationRequested();
                 return;
             }
             catch (Exception failure) when (failure is GrpcStatusException or GrpcCallException)
