@@ -10,6 +10,7 @@ internal sealed class LiveHandleRefusal : JsonConverter
     public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer)
         => throw ILiveHandle.Refusal(value!.GetType());
 
-    public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer)
+    public override object ReadJson(
+        JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer)
         => throw ILiveHandle.Refusal(objectType);
 }

@@ -75,7 +75,8 @@ internal sealed partial class RemoteBackend
         }
 
         // If neither the caller nor the store's end has stopped the watch, a rollback has.
-        return Translate(new OperationCanceledException(), isIdempotent: true, callers) ?? BackendStore.RevisionWentBack();
+        return Translate(new OperationCanceledException(), isIdempotent: true, callers)
+            ?? BackendStore.RevisionWentBack();
     }
 
     /// <summary>Passes on events, across failovers, and keeps the request's start revision behind the last one.</summary>

@@ -125,7 +125,8 @@ internal sealed record RemoteSettings(ClusterClientOptions Client, TimeSpan Requ
 
         try
         {
-            return ClientTls.Load(certificate, key, authorities, serverName: "", skipsVerification: false, isDefault: true);
+            return ClientTls.Load(
+                certificate, key, authorities, serverName: "", skipsVerification: false, isDefault: true);
         }
         catch (CtlException invalid)
         {

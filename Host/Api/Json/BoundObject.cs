@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using System.Text.Json.Nodes;
@@ -68,6 +69,7 @@ internal sealed class BoundObject
         => IsUndeclared(name) && !Type!.Properties.Any(static one => one is { IsExtensionData: true, Set: not null });
 
     // Another naming policy, or options that leave out fields, are mistakes. An ignored property has no accessors.
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A trimmed field keeps its stored value.")]
     public static bool Declares(JsonTypeInfo type, string name) => type.Properties
         .Where(static one => one is { IsExtensionData: false } and not { Get: null, Set: null })
         .Select(static one => one.Name)

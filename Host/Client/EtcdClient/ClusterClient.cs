@@ -301,7 +301,8 @@ internal sealed partial class ClusterClient : IAsyncDisposable
                 return;
             }
             catch (GrpcCallException failure)
-                when (RetryRule.ShouldRepeat(failure, isIdempotent: true, attempt < Endpoints.Count) && !deadline.IsOver)
+                when (RetryRule.ShouldRepeat(failure, isIdempotent: true, attempt < Endpoints.Count)
+                    && !deadline.IsOver)
             {
                 await ForgetAsync(channel, failure.Detail).ConfigureAwait(false);
                 await Task.Delay(RetryPause).ConfigureAwait(false);

@@ -45,7 +45,8 @@ internal static class KvMethods
     private static OpResult Read(int kind, byte[] response)
     {
         var reader = new ProtoReader(response);
-        var header = new ProtoReader(reader.Seek(1) ? reader.Bytes() : throw new MalformedMessageException("no header"));
+        var header = new ProtoReader(
+            reader.Seek(1) ? reader.Bytes() : throw new MalformedMessageException("no header"));
         return Read(kind, response, revision: header.Seek(3) ? header.Int64() : 0, depth: 0);
     }
 

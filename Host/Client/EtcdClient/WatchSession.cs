@@ -26,8 +26,8 @@ internal sealed class WatchSession : IDisposable
     public static bool IsProgress(WatchResponse response)
         => response is { Events.Count: 0, Canceled: false, Created: false, CompactRevision: 0, Header.Revision: not 0 };
 
-    /// <summary>The revision at which a watch resumes after a whole response, if that was <paramref name="next"/>.</summary>
-    /// <remarks>Progress of the whole stream does not count, because etcd has sent it ahead of pending events.</remarks>
+    /// <summary>The revision at which a watch resumes after a whole response.</summary>
+    /// <remarks>Progress of the whole stream does not count, because etcd may send it ahead of events.</remarks>
     public static long NextAfter(WatchResponse response, long next) => response switch
     {
         { Events: [.., var last] } => Math.Max(next, last.Kv.ModRevision + 1),
@@ -97,7 +97,7 @@ internal sealed class WatchSession : IDisposable
         }
     }
 
-    /// <summary>Like <see cref="RunAsync"/>, on one stream. After a failure, a further call resumes the watches.</summary>
+    /// <summary>Like <see cref="RunAsync"/>, on one stream. After a failure, a further call resumes.</summary>
     /// <param name="needsNewToken">Whether a watch that was cancelled for this reason can resume after a login.</param>
     /// <exception cref="GrpcCallException">The stream broke.</exception>
     public async Task RunOnAsync(
