@@ -79,6 +79,10 @@ class Plan:
             if random.random() < 0.5:
                 self.clients.setdefault("deletes", 1)
 
+            # Each watcher's loop copies every change on a thread of the application, so many make that member slow.
+            if self.application["watchers"] > 2:
+                self.light_member = 1
+
         # A disk is slow from the start, but a CPU only under the load.
         is_calm = self.stage == CPU and not (self.has_full_disk or self.has_tight_quota)
         self.before_load = [random.choice((calm.burst, calm.quiet_watchers))] if is_calm else []
