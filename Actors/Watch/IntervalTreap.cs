@@ -10,29 +10,19 @@ internal sealed class IntervalTreap<T>
 {
     private Node? _root;
 
-    /// <summary>Adds a range, which must not be present.</summary>
-    public void Add(WatchRange range, T item) => _root = Insert(_root, new Node(range, item));
-
-    /// <summary>Removes a range, which must be present.</summary>
-    public void Remove(WatchRange range) => _root = Delete(_root, range);
-
-    public T? Get(WatchRange range)
+    public void Add(WatchRange range, T item)
     {
-        var node = _root;
-        while (node is not null)
-        {
-            var order = Compare(range, node.Range);
-            if (order == 0)
-            {
-                return node.Item;
-            }
-
-            node = order < 0 ? node.Left : node.Right;
-        }
-
-        return null;
+        var (below, above) = Split(_root, range);
+        _root = Merge(Merge(below, new Node(range, item)), above);
     }
 
+    public void Remove(WatchRange range)
+    {
+        var (below, above) = Split(_root, range);
+        _root = Merge(below, above);
+    }
+
+    /// <summary>Calls <paramref name="found"/> once for each range that holds the key.</summary>
     public void Find<TState>(Bytes key, TState state, Action<TState, T> found) => Find(_root, key, state, found);
 
     private static void Find<TState>(Node? node, Bytes key, TState state, Action<TState, T> found)
@@ -66,46 +56,18 @@ internal sealed class IntervalTreap<T>
         return byStart != 0 ? byStart : a.End.CompareTo(b.End);
     }
 
-    private static Node Insert(Node? node, Node added)
+    /// <summary>Leaves out the range itself.</summary>
+    private static (Node? Below, Node? Above) Split(Node? node, WatchRange range)
     {
-        if (node is null)
+        var order = node is null ? 0 : Compare(range, node.Range);
+        if (node is null || order == 0)
         {
-            return added;
+            return (node?.Left, node?.Right);
         }
 
-        if (Compare(added.Range, node.Range) < 0)
-        {
-            node.Left = Insert(node.Left, added);
-            return node.Left.Priority > node.Priority ? RotateRight(node) : node.Refresh();
-        }
-
-        node.Right = Insert(node.Right, added);
-        return node.Right.Priority > node.Priority ? RotateLeft(node) : node.Refresh();
-    }
-
-    private static Node? Delete(Node? node, WatchRange range)
-    {
-        if (node is null)
-        {
-            return null;
-        }
-
-        var order = Compare(range, node.Range);
-        if (order == 0)
-        {
-            return Merge(node.Left, node.Right);
-        }
-
-        if (order < 0)
-        {
-            node.Left = Delete(node.Left, range);
-        }
-        else
-        {
-            node.Right = Delete(node.Right, range);
-        }
-
-        return node.Refresh();
+        var (below, above) = Split(order < 0 ? node.Left : node.Right, range);
+        (node.Left, node.Right) = order < 0 ? (above, node.Right) : (node.Left, below);
+        return order < 0 ? (below, node.Refresh()) : (node.Refresh(), above);
     }
 
     private static Node? Merge(Node? left, Node? right)
@@ -123,22 +85,6 @@ internal sealed class IntervalTreap<T>
 
         right.Left = Merge(left, right.Left);
         return right.Refresh();
-    }
-
-    private static Node RotateRight(Node node)
-    {
-        var top = node.Left!;
-        node.Left = top.Right;
-        top.Right = node.Refresh();
-        return top.Refresh();
-    }
-
-    private static Node RotateLeft(Node node)
-    {
-        var top = node.Right!;
-        node.Right = top.Left;
-        top.Left = node.Refresh();
-        return top.Refresh();
     }
 
     private sealed class Node(WatchRange range, T item)

@@ -7,8 +7,12 @@ namespace ActorEtcd.Watch;
 /// <param name="bytesMax">The heap for the events of one batch. Groups beyond it read the store.</param>
 internal sealed class WatcherGroups(long bytesMax)
 {
-    private readonly WatcherIndex<List<WatcherGroup>> _index = new();
-    private readonly HashSet<WatcherGroup> _all = [];
+    private static readonly List<WatcherGroup> NoGroups = [];
+
+    private readonly Dictionary<WatchRange, List<WatcherGroup>> _byRange = [];
+
+    /// <summary>Those of more than one key, so that an event costs only as much as the ranges that match it.</summary>
+    private readonly IntervalTreap<List<WatcherGroup>> _intervals = new();
 
     /// <summary>The result of the last match. The caller must mark each of them before the next.</summary>
     private readonly List<WatcherGroup> _matched = [];
@@ -19,15 +23,18 @@ internal sealed class WatcherGroups(long bytesMax)
     public void Add(Watcher watcher, HubStream stream)
     {
         var watch = watcher.Watch;
-        if (_index.Get(watch.Range) is not { } groups)
+        if (!_byRange.TryGetValue(watch.Range, out var groups))
         {
-            _index.Add(watch.Range, groups = new List<WatcherGroup>(capacity: 1));
+            _byRange.Add(watch.Range, groups = new List<WatcherGroup>(capacity: 1));
+            if (!watch.Range.IsSingleKey)
+            {
+                _intervals.Add(watch.Range, groups);
+            }
         }
 
         if (groups.Find(group => group.Serves(watch)) is not { } own)
         {
             groups.Add(own = new WatcherGroup(watch));
-            _all.Add(own);
         }
 
         own.Watchers.Add(watcher, stream);
@@ -35,12 +42,13 @@ internal sealed class WatcherGroups(long bytesMax)
 
     public void Remove(Watcher watcher)
     {
-        var groups = _index.Get(watcher.Watch.Range)!;
+        var groups = _byRange[watcher.Watch.Range];
         var own = groups.Find(group => group.Serves(watcher.Watch))!;
         own.Watchers.Remove(watcher);
-        if (own.Watchers.Count == 0 && _all.Remove(own) && groups.Remove(own) && groups.Count == 0)
+        if (own.Watchers.Count == 0 && groups.Remove(own) && groups.Count == 0)
         {
-            _index.Remove(watcher.Watch.Range);
+            _byRange.Remove(watcher.Watch.Range);
+            _intervals.Remove(watcher.Watch.Range);
         }
     }
 
@@ -48,7 +56,7 @@ internal sealed class WatcherGroups(long bytesMax)
     public List<WatcherGroup> MatchAll(long first, long last)
     {
         _matched.Clear();
-        foreach (var group in _all)
+        foreach (var group in _byRange.Values.SelectMany(static groups => groups))
         {
             group.Match(first, happened: null);
             group.Match(last, happened: null);
@@ -63,11 +71,12 @@ internal sealed class WatcherGroups(long bytesMax)
     {
         _matched.Clear();
         var room = bytesMax;
-        foreach (var change in _all.Count == 0 ? [] : WatchEvents.ByKey(changes))
+        foreach (var change in _byRange.Count == 0 ? [] : WatchEvents.ByKey(changes))
         {
             WatchEvent? bare = null, withPrevKv = null;
             _found.Clear();
-            _index.Find(change.Key, _found, static (found, groups) => found.AddRange(groups));
+            _found.AddRange(_byRange.GetValueOrDefault(new WatchRange(change.Key, default)) ?? NoGroups);
+            _intervals.Find(change.Key, _found, static (found, groups) => found.AddRange(groups));
             foreach (var group in _found)
             {
                 if (group.Watch.Filters(change.IsTombstone))

@@ -40,6 +40,7 @@ public sealed partial class DependencySpec
         ["Actors/Members/IPeerDirectory.cs"] = "member ids to IActorRefs",
         ["Actors/Members/RemotePeerDirectory.cs"] = "member ids to IActorRefs",
         ["Actors/Watch/MarkedWatchers.cs"] = "wakes a stream's actor",
+        ["Actors/Watch/UpdateQueue.cs"] = "tells a stream's actor that it has drained",
         ["Actors/Watch/WatchMessages.cs"] = "messages that carry an IActorRef",
     };
 

@@ -39,7 +39,7 @@ internal sealed class WatchService(EtcdNode node, ResponseHeaders headers, Watch
         var sink = new WatchSink(metrics.PendingEvents, call.Account) { Watchers = watchers };
         var charges = new WatcherCharges(call.Account);
         var stream = await node.OpenWatchStreamAsync(sink);
-        sink.Attach(stream);
+        sink.Stream = stream;
         metrics.Streams.Increment();
         var sending = SendAsync(sink, charges, call);
         var credentials = CallCredentials.Of(call);

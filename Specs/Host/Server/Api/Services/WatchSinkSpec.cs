@@ -20,7 +20,7 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
 
     private readonly WatchSink _sink = new();
 
-    public WatchSinkSpec() => _sink.Attach(TestActor);
+    public WatchSinkSpec() => _sink.Stream = TestActor;
 
     [Fact]
     public void Updates_are_read_in_their_order_and_the_end_comes_last()
@@ -119,7 +119,7 @@ public sealed class WatchSinkSpec : LongTimeoutTestKit
     {
         int updates = SpecEnvironment.Length(brief: 3_000, full: 20_000);
         using var drained = new BlockingCollection<object>();
-        _sink.Attach(Sys.ActorOf(Props.Create(() => new Forwarder(drained))));
+        _sink.Stream = Sys.ActorOf(Props.Create(() => new Forwarder(drained)));
         Task<int> reading = ReadAllAsync();
         await Task.Factory.StartNew(
             () =>
