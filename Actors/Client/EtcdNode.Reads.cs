@@ -24,6 +24,9 @@ public sealed partial class EtcdNode
     /// <summary>A smaller read of this many keys waits only for a CPU, and not behind large ones.</summary>
     private const long MediumReadKeys = 1000;
 
+    /// <summary>So does a range with this many bytes, whose checksums take as long.</summary>
+    private const long MediumReadBytes = 4 << 20;
+
     private readonly LargeReads _largeReads;
     private readonly UserShares _mediumReads;
 
@@ -77,7 +80,7 @@ public sealed partial class EtcdNode
         }
 
         var keys = AddCollectedKeys(0, request) + ComparedKeysOf(request);
-        if (keys < MediumReadKeys)
+        if (keys < MediumReadKeys && !HasLargeValues(request))
         {
             return await ReadAllowedAsync(request, read, credentials).ConfigureAwait(false);
         }
@@ -241,6 +244,18 @@ public sealed partial class EtcdNode
         RangeRequest range => CountOf(range),
         TxnRequest txn => txn.Success.Sum(KeysOf) + txn.Failure.Sum(KeysOf),
         _ => 1,
+    };
+
+    /// <summary>For a request of few keys. Check the permission first.</summary>
+    private bool HasLargeValues(RequestOp request) => request switch
+    {
+        RangeRequest { RangeEnd.IsEmpty: false, CountOnly: false } range when !KeyListing.Serves(range)
+            => View.HasRecordBytes(
+                new(range.Key, range.RangeEnd),
+                range is { Limit: > 0, SortTarget: not SortTarget.Value } ? range.Limit : MediumReadKeys,
+                MediumReadBytes),
+        TxnRequest txn => txn.Success.Any(HasLargeValues) || txn.Failure.Any(HasLargeValues),
+        _ => false,
     };
 
     private long CountOf(RangeRequest range)

@@ -273,6 +273,14 @@ internal sealed class StoreView
         return limit - counter.Left;
     }
 
+    /// <summary>Whether the first live keys of the range have records of so many bytes. It verifies none.</summary>
+    internal bool HasRecordBytes(KeyBounds range, long keys, long bytes)
+    {
+        var counter = new ByteCountdown { Revision = Revision, Keys = keys, Bytes = bytes };
+        _keys?.Visit(range, ref counter, skipsDeleted: true, Revision);
+        return counter.Bytes <= 0;
+    }
+
     /// <summary>Reads only the length, without verifying the record; 0 if the key has none or is unknown.</summary>
     internal int NewestRecordBytesOf(Bytes key) =>
         _keys?.Find(key.Span)?.At(Revision) is { } node ? KeySizeVisitor.LengthOf(node) : 0;
@@ -364,6 +372,23 @@ internal sealed class StoreView
         if (revision > 0 && revision < CompactRevision)
         {
             throw new EtcdException(EtcdError.Compacted);
+        }
+    }
+
+    private struct ByteCountdown : IKeyVisitor
+    {
+        public long Revision, Keys, Bytes;
+
+        public static bool ReadsKeys => false;
+
+        public bool Visit(Bytes key, RevisionNode head)
+        {
+            if (head.At(Revision) is { IsTombstone: false } node)
+            {
+                (Keys, Bytes) = (Keys - 1, Bytes - KeySizeVisitor.LengthOf(node));
+            }
+
+            return Keys > 0 && Bytes > 0;
         }
     }
 

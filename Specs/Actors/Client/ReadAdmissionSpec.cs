@@ -131,6 +131,29 @@ public sealed class ReadAdmissionSpec : LongTimeoutTestKit
     }
 
     [Fact]
+    public async Task Range_of_few_keys_runs_in_the_window_of_cpus_if_it_reads_large_values()
+    {
+        var measured = 0;
+        var edge = new EdgeNode(TestActor, settings => settings with { TimesOfThread = Measure });
+        var value = new string('v', 1 << 20);
+        edge.Store.Apply([.. Enumerable.Range(0, 5).Select(key => AppliedStore.Put($"a{key}", value))]);
+        edge.CatchUp();
+        measured = 0;
+
+        await edge.Node.RangeAsync(All with { Limit = 3 });
+        await edge.Node.RangeAsync(All with { CountOnly = true });
+        Assert.Equal(0, measured);
+        await edge.Node.RangeAsync(All);
+        Assert.NotEqual(0, measured);
+
+        ThreadTimes? Measure()
+        {
+            measured++;
+            return default(ThreadTimes);
+        }
+    }
+
+    [Fact]
     public async Task Large_range_is_charged_to_its_client_before_it_is_read_if_its_size_is_known()
     {
         var node = NodeWith(ManyKeys, keyLength: 8).Node;
