@@ -41,7 +41,7 @@ public sealed class EtcdCache<T> : IAsyncDisposable, ILiveHandle
 
     /// <summary>Whether the store is known to be out of reach, so that changes may be missing.</summary>
     public bool IsStale => _state.End is not null || (_etcd.Health is { IsHealthy: false, Reason: var reason }
-        && !reason.StartsWith(EtcdHealth.OutOfSpace, StringComparison.Ordinal));
+        && reason != EtcdHealth.Connecting && !reason.StartsWith(EtcdHealth.OutOfSpace, StringComparison.Ordinal));
 
     private State Current => _state.OrThrow();
 

@@ -9,6 +9,9 @@ public readonly record struct EtcdHealth(bool IsHealthy, string Reason)
     /// <summary>Begins the reason of a store that lacks nothing but space.</summary>
     internal const string OutOfSpace = "the store is out of space";
 
+    /// <summary>The reason of a remote client whose first probe has no result yet.</summary>
+    internal const string Connecting = "connecting to the endpoints";
+
     internal static EtcdHealth Terminated => new(IsHealthy: false, "the store has been shut down");
 
     // A full store is full for every instance, and they must stay in service to read and to delete.

@@ -37,13 +37,19 @@ internal static class RequestValidation
     /// </summary>
     public static void Check(TxnRequest request, int opsMax)
     {
-        CheckOperations(request, opsMax);
+        CheckOperations(request, opsMax, depth: 1);
         TxnWrites.Check(request.Success);
         TxnWrites.Check(request.Failure);
     }
 
-    private static void CheckOperations(TxnRequest request, int opsMax)
+    private static void CheckOperations(TxnRequest request, int opsMax, int depth)
     {
+        if (depth > KvCodec.TxnDepthMax)
+        {
+            throw new EtcdException(
+                EtcdError.RequestTooLarge, $"transactions may be nested {KvCodec.TxnDepthMax} deep");
+        }
+
         var widest = Math.Max(request.Compares.Length, Math.Max(request.Success.Length, request.Failure.Length));
         if (widest > opsMax)
         {
@@ -55,11 +61,11 @@ internal static class RequestValidation
             RequireKey(compare.Key);
         }
 
-        CheckAll(request.Success, opsMax - widest);
-        CheckAll(request.Failure, opsMax - widest);
+        CheckAll(request.Success, opsMax - widest, depth);
+        CheckAll(request.Failure, opsMax - widest, depth);
     }
 
-    private static void CheckAll(ImmutableArray<RequestOp> operations, int opsMax)
+    private static void CheckAll(ImmutableArray<RequestOp> operations, int opsMax, int depth)
     {
         foreach (var operation in operations)
         {
@@ -68,7 +74,7 @@ internal static class RequestValidation
                 case RangeRequest range: Check(range); break;
                 case PutRequest put: Check(put); break;
                 case DeleteRangeRequest delete: Check(delete); break;
-                case TxnRequest nested: CheckOperations(nested, opsMax); break;
+                case TxnRequest nested: CheckOperations(nested, opsMax, depth + 1); break;
                 default: throw new EtcdException(EtcdError.KeyNotFound);
             }
         }

@@ -9,14 +9,13 @@ namespace ActorEtcd.Host.Api.Backends;
 // The periodic probe. It also moves idle watches away from a silent member, and keeps the token and the known revision fresh.
 internal sealed partial class RemoteBackend
 {
-    private const string Connecting = "connecting to the endpoints";
     private const int IdleSecondsMax = 30;
 
     private readonly ProbeDemand _demand;
     private volatile TaskCompletionSource _probed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Empty while the cluster is healthy.</summary>
-    private volatile string _fault = Connecting;
+    private volatile string _fault = EtcdHealth.Connecting;
 
     public EtcdHealth Health
     {
@@ -128,7 +127,7 @@ internal sealed partial class RemoteBackend
             return;
         }
 
-        if (fault.Length > 0 && before is "" or Connecting)
+        if (fault.Length > 0 && before is "" or EtcdHealth.Connecting)
         {
             _log(LogLevel.Warning, fault);
         }

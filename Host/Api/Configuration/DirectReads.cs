@@ -11,10 +11,11 @@ internal sealed class DirectReads
 {
     private static readonly StringComparer Names = StringComparer.OrdinalIgnoreCase;
 
-    private readonly ConcurrentDictionary<string, bool> _keys = new(Names);
+    /// <summary>How often each was read.</summary>
+    private readonly ConcurrentDictionary<string, int> _keys = new(Names);
 
     /// <summary>Each ends with the delimiter, except for the root, which is empty.</summary>
-    private readonly ConcurrentDictionary<string, bool> _sections = new(Names);
+    private readonly ConcurrentDictionary<string, int> _sections = new(Names);
 
     private readonly Dictionary<string, string?> _values = new(Names);
     private readonly Dictionary<string, HashSet<string>> _children = new(Names);
@@ -36,13 +37,15 @@ internal sealed class DirectReads
             _values[key] = configuration[key];
         }
 
-        foreach (var prefix in _sections.Keys)
+        foreach (var (prefix, listings) in _sections)
         {
             var section = prefix is "" ? configuration : configuration.GetSection(prefix[..^1]);
             var children = section.GetChildren().Select(static child => child.Key).ToHashSet(Names);
 
-            // GetRequiredSection lists a section too, but only to learn that it is not empty.
-            if (children.All(child => WasEntered(prefix + child)))
+            // GetRequiredSection and binders list a section too, but only to learn that it is not empty. The former
+            // reads the section's own value each time, and the latter read settings below it.
+            var wantsNames = listings > (prefix is "" ? 0 : _keys.GetValueOrDefault(prefix[..^1])) && !WasRead(prefix);
+            if (wantsNames || children.All(child => WasEntered(prefix + child)))
             {
                 _children[prefix] = children;
             }
@@ -69,15 +72,17 @@ internal sealed class DirectReads
     private bool WasEntered(string path)
     {
         var prefix = path + ConfigurationPath.KeyDelimiter;
-        return _keys.ContainsKey(path) || _sections.ContainsKey(prefix)
-            || _keys.Any(read => read.Key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
+        return _keys.ContainsKey(path) || _sections.ContainsKey(prefix) || WasRead(prefix);
     }
 
-    private void Add(ConcurrentDictionary<string, bool> reads, string path)
+    private bool WasRead(string prefix)
+        => _keys.Any(read => read.Key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
+
+    private void Add(ConcurrentDictionary<string, int> reads, string path)
     {
         if (_built is null)
         {
-            reads[path] = true;
+            reads.AddOrUpdate(path, 1, static (_, count) => count + 1);
         }
     }
 }

@@ -9,6 +9,17 @@ public class RequestValidationSpec
     private const int OpsMax = 4;
 
     [Fact]
+    public void Transaction_that_is_nested_deeper_than_its_codec_reads_is_refused()
+    {
+        var deepest = Enumerable.Range(1, KvCodec.TxnDepthMax - 1)
+            .Aggregate(new TxnRequest([], [], []), static (inner, _) => new TxnRequest([], [inner], []));
+
+        RequestValidation.Check(deepest, 128);
+        var refusal = Assert.Throws<EtcdException>(() => RequestValidation.Check(new([], [], [deepest]), 128));
+        Assert.Equal(EtcdError.RequestTooLarge, refusal.Error);
+    }
+
+    [Fact]
     public void Empty_key_is_refused_everywhere()
     {
         AssertRefused(EtcdError.EmptyKey, () => RequestValidation.Check(new RangeRequest { Key = Bytes.Empty }));

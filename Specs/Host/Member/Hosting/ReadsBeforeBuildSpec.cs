@@ -18,6 +18,8 @@ public sealed class ReadsBeforeBuildSpec(ReadsBeforeBuildSpec.Store store) : ICl
     [InlineData("a changed key", "ConnectionStrings:orders")]
     [InlineData("a new key", "Shop:Tax")]
     [InlineData("a dictionary", "Shop:Tax")]
+    [InlineData("the names in a section", "Shop:Tax")]
+    [InlineData("the names in a required section", "Shop:Tax")]
     [InlineData("a missing section", "Logging:LogLevel:Default")]
     [InlineData("a changed key, and then changes the sources", "ConnectionStrings:orders")]
     [InlineData("a changed key, and then overrides it", null)]
@@ -36,6 +38,8 @@ public sealed class ReadsBeforeBuildSpec(ReadsBeforeBuildSpec.Store store) : ICl
         {
             "a new key" => (object?)settings["shop:tax"],
             "a dictionary" => settings.GetSection("Shop").Get<Dictionary<string, string>>(),
+            "the names in a section" => settings.GetSection("Shop").GetChildren().Count(),
+            "the names in a required section" => settings.GetRequiredSection("Shop").GetChildren().Count(),
             "a missing section" => settings.GetSection("Logging").Exists(),
             "an equal key" => settings["Shop:Currency"],
             "a key that the store lacks" => settings["Shop:Name"],
