@@ -17,37 +17,28 @@ internal sealed class EventList : IReadOnlyCollection<WatchEvent>, IDisposable
     private readonly ViewHold? _hold;
 
     private EventList(IEnumerable<WatchEvent> events, bool isInMemory, ViewHold? hold)
-    {
-        (_events, IsInMemory, _hold) = (events, isInMemory, hold);
-        foreach (var happened in events)
-        {
-            FirstRevision = Count++ == 0 ? happened.Revision : FirstRevision;
-            LastRevision = happened.Revision;
-            EncodedBytes += EncodedBytesOf(happened);
-            HeapBytes += isInMemory ? HeapBytesOf(happened) : 0;
-        }
-    }
+        => (_events, IsInMemory, _hold) = (events, isInMemory, hold);
 
     public static EventList Empty { get; } = Of();
 
-    public int Count { get; }
+    public int Count { get; private set; }
 
     public bool IsEmpty => Count == 0;
 
     public bool IsInMemory { get; }
 
-    public long FirstRevision { get; }
+    public long FirstRevision { get; private set; }
 
-    public long LastRevision { get; }
+    public long LastRevision { get; private set; }
 
     /// <summary>The exact size of the events as fields of a <c>WatchResponse</c>.</summary>
-    public long EncodedBytes { get; }
+    public long EncodedBytes { get; private set; }
 
-    public long HeapBytes { get; }
+    public long HeapBytes { get; private set; }
 
-    public static EventList Of(params WatchEvent[] events) => new(events, isInMemory: true, hold: null);
+    public static EventList Of(params WatchEvent[] events) => new EventList(events, true, hold: null).Measure();
 
-    /// <summary>Reads the events once, to measure them.</summary>
+    /// <summary>Its owner must call <see cref="Measure"/> once, before it uses or shares the list.</summary>
     /// <param name="events">The same each time, unless it throws <see cref="EtcdException"/>.</param>
     /// <param name="hold">Keeps them readable, until the list is disposed.</param>
     public static EventList Reading(IEnumerable<WatchEvent> events, ViewHold? hold)
@@ -59,6 +50,19 @@ internal sealed class EventList : IReadOnlyCollection<WatchEvent>, IDisposable
         (happened.IsDelete ? 2 : 0)
         + Field(happened.Kv.Length)
         + (happened.PrevKv.IsEmpty ? 0 : Field(happened.PrevKv.Length)));
+
+    public EventList Measure()
+    {
+        foreach (var happened in _events)
+        {
+            FirstRevision = Count++ == 0 ? happened.Revision : FirstRevision;
+            LastRevision = happened.Revision;
+            EncodedBytes += EncodedBytesOf(happened);
+            HeapBytes += IsInMemory ? HeapBytesOf(happened) : 0;
+        }
+
+        return this;
+    }
 
     public IEnumerator<WatchEvent> GetEnumerator() => _events.GetEnumerator();
 

@@ -25,16 +25,16 @@ internal static class WatchHistory
             : RangeHistory.KeysMax;
         if (view.FirstChangeOf(new(watch.Range.Start, watch.Range.End), from, until, keysMax) is not { } first)
         {
-            return Read(view, watch, from, until, roomBytes: 0);
+            return Read(view, held: null, watch, from, until, roomBytes: 0);
         }
 
         return first <= until && (watch.NoPut || watch.NoDelete)
-            ? Read(view, watch, first, until, roomBytes: 0)
+            ? Read(view, held: null, watch, first, until, roomBytes: 0)
             : new Slice(EventList.Empty, first, IsAtEvent: first <= until);
     }
 
-    /// <summary>Reads whole revisions until they fill the room, or up to one whose events alone exceed it.</summary>
-    public static Slice Read(StoreView view, CreateWatch watch, long from, long until, long roomBytes)
+    /// <summary>Reads whole revisions until they fill the room. One that exceeds it alone is left unmeasured.</summary>
+    public static Slice Read(StoreView view, HeldViews? held, CreateWatch watch, long from, long until, long roomBytes)
     {
         var last = Math.Min(until, from + SliceRevisions - 1);
         var events = new List<WatchEvent>();
@@ -61,7 +61,7 @@ internal static class WatchHistory
                 }
                 else if (heapBytes > roomBytes)
                 {
-                    return UpToRevision() with { IsAtLargeRevision = before == 0 };
+                    return before > 0 ? UpToRevision() : new(Large(view, held!, watch, revision), revision, true);
                 }
 
                 var happened = WatchEvents.OfRecord(record);
@@ -86,9 +86,8 @@ internal static class WatchHistory
     private static bool HasPrevKvs(StoreView view, CreateWatch watch, long revision)
         => watch.PrevKv && revision > view.CompactRevision;
 
-    /// <summary>Measures a revision, which is then read as it is sent.</summary>
-    /// <remarks>The records need no index, so only previous values keep heap alive, within the held views.</remarks>
-    public static EventList Large(StoreView view, HeldViews held, CreateWatch watch, long revision)
+    // The records need no index, so only previous key-values keep heap alive, and the held views bound that.
+    private static EventList Large(StoreView view, HeldViews held, CreateWatch watch, long revision)
     {
         var events = view.WithoutIndex().Events(revision, revision).Where(watch.Matches).Select(WatchEvents.OfRecord);
         if (!HasPrevKvs(view, watch, revision))
@@ -98,15 +97,7 @@ internal static class WatchHistory
 
         var hold = new ViewHold(held);
         hold.Keep(view);
-        try
-        {
-            return EventList.Reading(events.Select(happened => WithPrevKv(hold, happened)), hold);
-        }
-        catch
-        {
-            hold.Dispose();
-            throw;
-        }
+        return EventList.Reading(events.Select(happened => WithPrevKv(hold, happened)), hold);
     }
 
     private static WatchEvent WithPrevKv(ViewHold hold, WatchEvent happened)
@@ -116,6 +107,5 @@ internal static class WatchHistory
 
     /// <param name="Next">The watcher has no further event below this revision.</param>
     /// <param name="IsAtEvent">Whether it has one at that revision.</param>
-    /// <param name="IsAtLargeRevision">Whether that one needs <see cref="Large"/>. There are no events then.</param>
-    internal readonly record struct Slice(EventList Events, long Next, bool IsAtEvent, bool IsAtLargeRevision = false);
+    internal readonly record struct Slice(EventList Events, long Next, bool IsAtEvent);
 }

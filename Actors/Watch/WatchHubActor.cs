@@ -159,6 +159,8 @@ internal sealed class WatchHubActor : UntypedActor, IWithTimers
 
     private void AwaitTurn(Measure measure)
     {
+        // After a restart, the sender may be a stream that has stopped with the former instance.
+        Register(Sender);
         _measuring.Enqueue((Sender, measure));
         if (_measuring.Count == 1)
         {

@@ -31,12 +31,10 @@ internal sealed partial class WatchStreamActor
     private int _behind;
     private int _counted;
 
-    // Whether a Measure is at the hub. Its response will fill the sink, so the other watchers wait already.
-    private bool _awaitsHub;
+    // The revision whose Measure is at the hub. It outlasts a compaction, and will fill the sink, so others wait now.
+    private EventList? _large;
 
-    private enum Reading { Seek, Send, SendLarge }
-
-    private bool MaySend => !_isPaused && !_awaitsHub;
+    private bool MaySend => !_isPaused && _large is null;
 
     private bool HasTurns => _seeking.Count > 0 || (_due.Count > 0 && MaySend);
 
@@ -47,13 +45,13 @@ internal sealed partial class WatchStreamActor
         {
             if (MaySend && _due.TryDequeue(out var watcher) && !watcher.IsEnded && !TrySendCached(watcher))
             {
-                ReadStore(watcher, Reading.Send);
+                ReadStore(watcher, sends: true);
                 work += WorkOfStoreTurn;
             }
 
             if (_seeking.TryDequeue(out watcher) && !watcher.IsEnded)
             {
-                ReadStore(watcher, Reading.Seek);
+                ReadStore(watcher, sends: false);
                 work += WorkOfStoreTurn;
             }
         }
@@ -114,17 +112,32 @@ internal sealed partial class WatchStreamActor
 
     private void SendLarge(Watcher watcher)
     {
-        _awaitsHub = false;
-        if (!watcher.IsEnded)
+        InlineExecutor.ReleaseWaitingWork();
+        try
         {
-            InlineExecutor.ReleaseWaitingWork();
-            ReadStore(watcher, Reading.SendLarge);
+            if (!watcher.IsEnded)
+            {
+                Send(watcher, _large!.Measure(), _views.Current.Revision);
+                _large = null;
+                MoveTo(watcher, watcher.NextRevision + 1, isAtEvent: false);
+            }
+        }
+        catch (SegmentCorruptedException corruption) when ((watcher.RetryBudget ??= new()).TryRetry())
+        {
+            AwaitRepair(watcher, corruption);
+        }
+        catch (EtcdException lost) when (lost.Error == EtcdError.Compacted)
+        {
+            // The store has taken away the view with the previous values.
+            _seeking.Enqueue(watcher);
         }
 
+        _large?.Dispose();
+        _large = null;
         _hub.Tell(Measured.Instance);
     }
 
-    private void ReadStore(Watcher watcher, Reading reading)
+    private void ReadStore(Watcher watcher, bool sends)
     {
         var (view, watch, from) = (_views.Current, watcher.Watch, watcher.NextRevision);
         if (from < view.CompactRevision)
@@ -141,24 +154,20 @@ internal sealed partial class WatchStreamActor
 
         try
         {
-            var slice = reading switch
+            var room = sends && HasRoom(ResponseBytes) ? ResponseBytes : SmallResponseBytes;
+            var slice = sends
+                ? WatchHistory.Read(view, _views.Held, watch, from, watcher.Until, room)
+                : WatchHistory.Seek(view, watch, from, watcher.Until, watcher.Searched);
+            watcher.Searched = sends ? 0 : watcher.Searched + 1;
+            if (!slice.Events.IsInMemory)
             {
-                Reading.Seek => WatchHistory.Seek(view, watch, from, watcher.Until, watcher.Searched),
-                Reading.Send => WatchHistory.Read(
-                    view, watch, from, watcher.Until, HasRoom(ResponseBytes) ? ResponseBytes : SmallResponseBytes),
-                _ => new(WatchHistory.Large(view, _views.Held, watch, from), from + 1, IsAtEvent: false),
-            };
-            watcher.Searched = reading == Reading.Seek ? watcher.Searched + 1 : 0;
-            if (slice.IsAtLargeRevision)
-            {
-                (watcher.NextRevision, _awaitsHub) = (slice.Next, true);
+                (watcher.NextRevision, _large) = (slice.Next, slice.Events);
                 _hub.Tell(new Measure(watcher));
                 return;
             }
 
             if (!slice.Events.IsEmpty)
             {
-                watcher.RetryBudget?.Pass();
                 Send(watcher, slice.Events, view.Revision);
             }
 
@@ -166,14 +175,14 @@ internal sealed partial class WatchStreamActor
         }
         catch (SegmentCorruptedException corruption) when ((watcher.RetryBudget ??= new()).TryRetry())
         {
-            Context.System.EventStream.Publish(new VerifySegment(corruption.SegmentId));
-            Timers.StartSingleTimer(watcher, new ReadAgain(watcher), RepairRetryBudget.Interval);
+            AwaitRepair(watcher, corruption);
         }
-        catch (EtcdException lost) when (lost.Error == EtcdError.Compacted)
-        {
-            // The store has taken the view away while a large revision was measured.
-            _seeking.Enqueue(watcher);
-        }
+    }
+
+    private void AwaitRepair(Watcher watcher, SegmentCorruptedException corruption)
+    {
+        Context.System.EventStream.Publish(new VerifySegment(corruption.SegmentId));
+        Timers.StartSingleTimer(watcher, new ReadAgain(watcher), RepairRetryBudget.Interval);
     }
 
     private bool HasRoom(long bytes) => bytes <= SmallResponseBytes || _sink.HasRoom(bytes);
@@ -189,6 +198,7 @@ internal sealed partial class WatchStreamActor
             return;
         }
 
+        watcher.RetryBudget?.Pass();
         var first = events.FirstRevision;
         Invariant.Check(first > watcher.SentRevision, $"a watcher got revision {first} after {watcher.SentRevision}");
         (watcher.SentRevision, watcher.IsBusy) = (events.LastRevision, true);

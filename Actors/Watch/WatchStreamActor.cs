@@ -56,6 +56,7 @@ internal sealed partial class WatchStreamActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         CountSlow(0);
+        _large?.Dispose();
         _sink.Complete();
     }
 

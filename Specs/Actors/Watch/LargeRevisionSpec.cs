@@ -74,6 +74,23 @@ public sealed class LargeRevisionSpec : SteppedWatchSpecBase
         Assert.Equal([.. Keys.Select(static _ => 3L), 4], RevisionsOf(0));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Watcher_that_waits_to_measure_outlasts_a_compaction(bool withPrevKv)
+    {
+        var first = AwaitTurn();
+        Stream.Tell(Watch("k0", "l") with { PrevKv = withPrevKv });
+        Hub.Tell(Publish(new DeleteRangeRequest("k", "l")));
+        Put("other");
+        Compact(Revision);
+
+        first.Send(Hub, Measured.Instance);
+
+        Assert.Empty(CompactedWatchers());
+        Assert.Equal(Keys.Length, Deleted.Count(deleted => deleted.PrevKv.IsEmpty != withPrevKv));
+    }
+
     [Fact]
     public void Watcher_that_is_cancelled_while_it_waits_to_measure_gets_nothing_and_holds_up_no_other()
     {
@@ -114,7 +131,6 @@ public sealed class LargeRevisionSpec : SteppedWatchSpecBase
     private TestProbe AwaitTurn()
     {
         var stream = CreateTestProbe();
-        stream.Send(Hub, new AwaitRevision(0));
         stream.Send(Hub, new Measure(new Watcher(Watch("k"), number: 1)));
         return stream;
     }
