@@ -118,7 +118,7 @@ internal abstract class ClientCall : IHeaderReceiver
     /// <summary>The server's status once its last frame has arrived, or null for OK.</summary>
     public GrpcCallException? EndStatus()
     {
-        if (_grpcStatus == (int)StatusCode.OK && _partialCount == 0)
+        if (_grpcStatus == (int)StatusCode.OK && _partialCount == 0 && _adopted is null)
         {
             return null;
         }

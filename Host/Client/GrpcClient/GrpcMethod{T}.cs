@@ -27,6 +27,6 @@ internal sealed class GrpcMethod<TRequest, TResponse> : GrpcMethod
 
     internal GrpcResponseParser<TResponse> Parse { get; }
 
-    /// <summary>If set, a large unary response gets an array of its own, which this takes as it is.</summary>
+    /// <summary>If set, a large response gets an array of its own, which this takes as it is.</summary>
     internal Func<byte[], TResponse>? Adopt { get; init; }
 }

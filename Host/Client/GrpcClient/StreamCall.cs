@@ -24,14 +24,20 @@ internal sealed class StreamCall<TRequest, TResponse> : ClientCall
 
     public ChannelReader<(TResponse Message, int Size)> Received => _received.Reader;
 
-    protected override void OnMessage(ReadOnlySpan<byte> message)
-    {
-        ReadCredit.OnMessage();
-        _received.Writer.TryWrite((_method.Parse(message), message.Length + 5));
-    }
+    protected override bool Adopts => _method.Adopt is not null;
+
+    protected override void OnMessage(ReadOnlySpan<byte> message) => Add(_method.Parse(message), message.Length);
+
+    protected override void OnAdopted(byte[] message) => Add(_method.Adopt!(message), message.Length);
 
     protected override void OnCompleted(Exception? failure)
     {
         _received.Writer.TryComplete(failure);
+    }
+
+    private void Add(TResponse message, int length)
+    {
+        ReadCredit.OnMessage();
+        _received.Writer.TryWrite((message, length + 5));
     }
 }

@@ -52,7 +52,7 @@ internal sealed class ProxyWatchHubActor : UntypedActor
     }
 
     private static Sharing KeyOf(ProxyWatcher watcher)
-        => new(watcher.Keys, watcher.Context.Identity, watcher.Context.RequiresLeader);
+        => new(watcher.Keys, watcher.Context.Identity, watcher.Context.RequiresLeader, watcher.WantsPrevKv);
 
     private Entry? Find(ProxyWatcher watcher) => _ranges.GetValueOrDefault(KeyOf(watcher));
 
@@ -97,7 +97,8 @@ internal sealed class ProxyWatchHubActor : UntypedActor
     }
 
     /// <param name="RequiresLeader">Only such an upstream watch leaves an isolated member.</param>
-    private readonly record struct Sharing(KeyInterval Keys, string Identity, bool RequiresLeader);
+    /// <param name="PrevKv">The previous values of a delete can be a thousand times its keys.</param>
+    private readonly record struct Sharing(KeyInterval Keys, string Identity, bool RequiresLeader, bool PrevKv);
 
     private sealed class Entry(IActorRef actor)
     {

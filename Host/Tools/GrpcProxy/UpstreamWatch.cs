@@ -22,6 +22,16 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
 
     private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
+    /// <summary>A large response takes its place in the <see cref="ProxyMemory"/>.</summary>
+    private static readonly GrpcMethod<WatchRequest, WatchResponse> Watch =
+        new(EtcdMethods.Watch.Path, EtcdMethods.Watch.Size, EtcdMethods.Watch.Write, EtcdMethods.Watch.Parse)
+        {
+            Adopt = static bytes => HeapLimit.WithLargeArrays(bytes, WatchResponse.Parser.ParseFrom),
+        };
+
+    private static readonly GrpcStatus NoMemory = new(
+        StatusCode.ResourceExhausted, "a revision is too large for the gRPC proxy; give it more memory");
+
     private readonly CancellationTokenSource _stop = new();
     private long _next = source.Next;
     private DuplexCall<WatchRequest, WatchResponse>? _call;
@@ -72,6 +82,11 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             {
                 failures++;
             }
+            catch (OutOfMemoryException)
+            {
+                owner.Tell(new UpstreamRejected(this, NoMemory));
+                return;
+            }
             catch (OperationCanceledException)
             {
                 return;
@@ -82,7 +97,10 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         }
     }
 
+    // A response that is too large would be so again, and the watch would stay silent.
     private static bool IsFinal(GrpcStatus status) => Refusals.IsLoginEnded(status)
+        || (status.Code == StatusCode.ResourceExhausted
+            && status.Message != Upstream.NoMemory && status.Message != EtcdErrors.TooManyRequests.Message)
         || status.Code is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument
             or StatusCode.FailedPrecondition or StatusCode.Unimplemented;
 
@@ -98,7 +116,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             // without a start revision is tried first, so that clients of an idle cluster still get progress notifications.
             for (var start = _next > seen.Newest ? 0 : _next; ; start = _next)
             {
-                await using var call = channel.Duplex(EtcdMethods.Watch, cancellationToken: _stop.Token, metadata: from.Context.Metadata);
+                await using var call = channel.Duplex(Watch, cancellationToken: _stop.Token, metadata: from.Context.Metadata);
                 await call.WriteAsync(CreateRequest(from, start));
                 var response = await call.ReadAsync(_stop.Token);
                 hasReceived = true;
@@ -120,7 +138,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         }
         catch (GrpcCallException failure)
         {
-            var status = Upstream.StatusOf(failure);
+            var status = failure.InnerException is OutOfMemoryException ? NoMemory : Upstream.StatusOf(failure);
             return hasReceived && !IsFinal(status) ? false : throw status.ToException();
         }
         finally
@@ -137,7 +155,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             Key = from.Keys.Key,
             RangeEnd = from.Keys.End,
             StartRevision = start,
-            PrevKv = true,
+            PrevKv = from.WantsPrevKv,
             ProgressNotify = true,
         },
     };

@@ -55,7 +55,7 @@ internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, Revision
             {
                 while (outbox.TryRead(out var response))
                 {
-                    call.Respond(response);
+                    await call.RespondAsync(new WatchPieces(response));
                     if (call.UnflushedBytes >= FlushBytes && !await call.FlushAsync())
                     {
                         return;

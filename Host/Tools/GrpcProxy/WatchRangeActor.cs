@@ -209,10 +209,9 @@ internal sealed class WatchRangeActor : UntypedActor
         if (response.Events.Count > 0)
         {
             _metrics.EventsCoalescing.Add(shared.Saved);
-            var bare = new Lazy<Event[]>(() => [.. response.Events.Select(static one => new Event { Type = one.Type, Kv = one.Kv })]);
             foreach (var watcher in shared.Receivers.ToArray())
             {
-                Deliver(watcher, response, bare);
+                Deliver(watcher, response);
             }
         }
         else if (response is { Created: false, WatchId: not UpstreamWatch.NoWatchId })
@@ -224,17 +223,9 @@ internal sealed class WatchRangeActor : UntypedActor
         }
     }
 
-    private void Deliver(ProxyWatcher watcher, WatchResponse response, Lazy<Event[]> bare)
+    private void Deliver(ProxyWatcher watcher, WatchResponse response)
     {
-        var wanted = new List<Event>(response.Events.Count);
-        for (var i = 0; i < response.Events.Count; i++)
-        {
-            if (watcher.Wants(response.Events[i]))
-            {
-                wanted.Add(watcher.WantsPrevKv ? response.Events[i] : bare.Value[i]);
-            }
-        }
-
+        List<Event> wanted = [.. response.Events.Where(watcher.Wants)];
         if (wanted.Count > 0 && !Post(watcher, response.Header, wanted))
         {
             // The watcher rejoins once its outbox has drained. A compaction below its own event must not cancel it.

@@ -92,17 +92,11 @@ internal sealed class CallForwarder(Upstream upstream)
         while (await duplex.TryReadAsync(call.CancellationToken) is (true, var message))
         {
             call.Audit?.Response ??= message;
-            call.RespondEncoded(message);
-            var flush = call.FlushAsync();
-
-            // While the client does not read, the window fills. Beside this message, the next is assembled and copied.
-            call.Hold(flush.IsCompleted ? 0 : Upstream.StreamWindowBytes + (4L * message.Length));
-            if (!await flush)
+            await call.RespondEncodedAsync(message);
+            if (!await call.FlushAsync())
             {
                 return;
             }
-
-            call.Hold(0);
         }
     }
 

@@ -152,9 +152,6 @@ internal sealed partial class GrpcCall
     /// <summary>Like <see cref="Reserve"/>, for a handler that can do with less.</summary>
     public bool TryReserve(long bytes) => _resultCharge.TrySet(bytes);
 
-    /// <summary>Like <see cref="Reserve"/>, for memory that cannot be refused. It may close a connection.</summary>
-    public void Hold(long bytes) => _resultCharge.Set(bytes);
-
     /// <summary>Writes a message that is encoded already. A large one is not copied, but paced by the client.</summary>
     public ValueTask RespondEncodedAsync(byte[] message) => RespondAsync(new EncodedMessage(message));
 

@@ -72,7 +72,7 @@ public sealed class GrpcProxySpec(GrpcProxySpec.Stage stage) : IClassFixture<Grp
     }
 
     [Fact]
-    public async Task Many_watches_of_one_key_are_one_at_the_cluster()
+    public async Task Many_watches_of_one_key_are_one_with_previous_values_and_one_without()
     {
         await using EtcdChannel channel = await stage.Proxy.ConnectAsync();
         double before = stage.Watchers;
@@ -85,9 +85,9 @@ public sealed class GrpcProxySpec(GrpcProxySpec.Stage stage) : IClassFixture<Grp
                 watches.Add(await ProxiedWatch.StartAsync(channel, new WatchCreateRequest { Key = Key("shared"), PrevKv = i % 2 == 0 }));
             }
 
-            await Poll.UntilAsync("one watcher more at the server", Within, async () => await WatchersAsync() == before + 1);
+            await Poll.UntilAsync("two more at the server", Within, async () => await WatchersAsync() == before + 2);
             await Poll.UntilAsync("the others to be counted", Within, async () =>
-                await ProxyProcess.MetricAsync(stage.Proxy.Endpoint, "/proxy/metrics", "etcd_grpc_proxy_watchers_coalescing_total") == 59);
+                await ProxyProcess.MetricAsync(stage.Proxy.Endpoint, "/proxy/metrics", "etcd_grpc_proxy_watchers_coalescing_total") == 58);
             await channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Key("shared"), Value = Key("1") });
             await channel.UnaryAsync(EtcdMethods.Put, new PutRequest { Key = Key("shared"), Value = Key("2") });
             foreach ((ProxiedWatch watch, int i) in watches.Select(static (watch, i) => (watch, i)))

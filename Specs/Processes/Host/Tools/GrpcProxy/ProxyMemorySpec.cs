@@ -37,6 +37,53 @@ public sealed class ProxyMemorySpec
             (await client.UnaryAsync(EtcdMethods.Range, new RangeRequest { Limit = limit }, Within)).Kvs.Count;
     }
 
+    [Fact]
+    public async Task Large_revision_reaches_many_watchers_and_one_that_cannot_fit_cancels_its_watcher()
+    {
+        await using GrpcTestServer member = await GrpcTestServer.StartAsync(methods => methods
+            .Unary(EtcdMethods.Kv, "Range", RangeRequest.Parser, (_, _) => ValueTask.FromResult(ListOf(0)))
+            .BidiStream(EtcdMethods.WatchService, "Watch", WatchRequest.Parser, async (requests, call) =>
+            {
+                while (await requests.MoveNextAsync())
+                {
+                    var header = new ResponseHeader { Revision = 1 };
+                    await call.RespondAndFlushAsync(new WatchResponse { Header = header, Created = true });
+                    var previous = requests.Current.CreateRequest.PrevKv ? OneMiB : ByteString.Empty;
+                    await call.RespondAndFlushAsync(ChangesOf(previous));
+                }
+            }));
+        await using ProxyProcess proxy = await ProxyProcess.StartAsync(
+            SmallHeapCluster.Environment, $"{member.EndPoint}");
+
+        var refused = await WatchAsync(withPrevKv: true);
+        var served = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => WatchAsync(withPrevKv: false)));
+
+        Assert.Contains("too large for the gRPC proxy", refused.CancelReason, StringComparison.Ordinal);
+        Assert.All(served, static response => Assert.Equal(ChangesOf(ByteString.Empty).Events, response.Events));
+
+        async Task<WatchResponse> WatchAsync(bool withPrevKv)
+        {
+            await using GrpcChannel client = await GrpcChannel.ConnectAsync(
+                "127.0.0.1", proxy.Port, new() { ConnectTimeout = Within });
+            await using var watch = client.Duplex(EtcdMethods.Watch, Within);
+            var key = ByteString.CopyFromUtf8("k");
+            await watch.WriteAsync(new() { CreateRequest = new() { Key = key, PrevKv = withPrevKv } });
+            Assert.True((await watch.ReadAsync()).Created);
+            return await watch.ReadAsync();
+        }
+    }
+
+    /// <summary>One revision of 128 values of 64 KiB.</summary>
+    private static WatchResponse ChangesOf(ByteString previous)
+    {
+        var change = new ActorEtcd.Host.Protos.Mvccpb.Event
+        {
+            Kv = new() { ModRevision = 2, Value = ByteString.CopyFrom(new byte[64 << 10]) },
+            PrevKv = previous.IsEmpty ? null : new() { Value = previous },
+        };
+        return new() { Header = new() { Revision = 2 }, Events = { Enumerable.Repeat(change, 128) } };
+    }
+
     private static RangeResponse ListOf(long mebibytes)
     {
         var response = new RangeResponse { Header = new() { Revision = 1 } };
