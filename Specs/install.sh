@@ -16,6 +16,7 @@ needs /usr/bin/etcd etcd-server
 needs /usr/bin/etcdctl etcd-client
 needs strace strace
 needs spin spin
+needs shellcheck shellcheck
 needs /usr/bin/pg_ctlcluster postgresql
 
 # The C compiler links the published program, and builds the model's checker and the disk fault injector.

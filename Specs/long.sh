@@ -62,7 +62,9 @@ part_machines() {
 part_races() { logged races Chaos.Races. "$@"; }
 part_soak() { with_program && "$root/Specs/Benchmarks/soak.py" --ours "$ACTOR_ETCD_BINARY" --seconds "${SOAK_SECONDS:-3600}"; }
 part_aspire() { with_program && "$root/Specs/Aspire/run.sh" "$ACTOR_ETCD_BINARY"; }
-part_client() { with_program && "$root/Specs/Packed/run.sh" "$ACTOR_ETCD_BINARY" "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"; }
+part_client() {
+  with_program && "$root/Specs/Packed/run.sh" "$ACTOR_ETCD_BINARY" "${ACTOR_ETCD_SPECS_ETCD:-/usr/bin/etcd}"
+}
 part_model() { "$root/Specs/Model/run.sh" long; }
 part_mutation() { "$root/Specs/Mutation/run.sh" && "$root/Specs/Mutation/run.sh" --no-build --sample $RANDOM; }
 part_deployment() { with_program && "$root/Specs/Deployment/run.sh"; }

@@ -17,7 +17,8 @@ Check((await changes.FirstAsync()).Value.ToString() == "1", "a watch");
 await using (var held = await etcd.LockAsync("report"))
 {
     Check(await etcd.TryLockAsync("report") is null, "a second holder");
-    var fenced = await etcd.Transaction().IfExists(held.Key).ThenDelete("visits").ThenGet("config/Greeting").CommitAsync();
+    var fenced = await etcd.Transaction().IfExists(held.Key)
+        .ThenDelete("visits").ThenGet("config/Greeting").CommitAsync();
     Check(fenced.Entries.Single() == "hello", "a transaction");
 }
 

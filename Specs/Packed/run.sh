@@ -36,7 +36,8 @@ export MSBUILDDISABLENODEREUSE=1
 
 echo "compiling the program and the service"
 compile build program.cs -o program
-compile publish service.cs -o service -p:CppCompilerAndLinker=cc -p:TreatWarningsAsErrors=true -p:TrimmerSingleWarn=false
+compile publish service.cs -o service -p:CppCompilerAndLinker=cc \
+  -p:TreatWarningsAsErrors=true -p:TrimmerSingleWarn=false
 mapfile -t others < <(grep -oP '^    "\K[^/"]+(?=/)' program/program.deps.json |
   grep -vE '^(program|ActorEtcd\.Client|Microsoft\.Extensions\..*)$' | sort -u)
 bytes=$(stat -c %s service/service)

@@ -116,7 +116,8 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             // without a start revision is tried first, so that clients of an idle cluster still get progress notifications.
             for (var start = _next > seen.Newest ? 0 : _next; ; start = _next)
             {
-                await using var call = channel.Duplex(Watch, cancellationToken: _stop.Token, metadata: from.Context.Metadata);
+                await using var call = channel.Duplex(
+                    Watch, cancellationToken: _stop.Token, metadata: from.Context.Metadata);
                 await call.WriteAsync(CreateRequest(from, start));
                 var response = await call.ReadAsync(_stop.Token);
                 hasReceived = true;

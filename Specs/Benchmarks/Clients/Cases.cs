@@ -48,7 +48,8 @@ internal static class Cases
         const string Key = $"{Prefix}order";
         foreach (var count in new[] { 3, 300 })
         {
-            await etcd.PutJsonAsync(Key, new Order(0, [.. Enumerable.Range(0, count).Select(n => new Item($"{n}", n))]));
+            await etcd.PutJsonAsync(
+                Key, new Order(0, [.. Enumerable.Range(0, count).Select(n => new Item($"{n}", n))]));
             await TimeAsync($"update of {count} items, us", 200, isByHand ? ByHandAsync : UpdateAsync);
         }
 

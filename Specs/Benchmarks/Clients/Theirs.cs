@@ -23,7 +23,8 @@ internal sealed class Theirs(string endpoint) : IContender
         var lease = await _etcd.LeaseGrantAsync(new LeaseGrantRequest { TTL = 600 });
         for (var turn = 0; turn < turns; turn++)
         {
-            var held = await _etcd.LockAsync(new LockRequest { Name = ByteString.CopyFromUtf8(name), Lease = lease.ID });
+            var held = await _etcd.LockAsync(
+                new LockRequest { Name = ByteString.CopyFromUtf8(name), Lease = lease.ID });
             await _etcd.UnlockAsync(new UnlockRequest { Key = held.Key });
         }
 

@@ -49,8 +49,8 @@ public sealed class CausedFailuresSpec
         var (wrong, right) = (Create(), Create());
         wrong.IsWrong = true;
         await using var cluster = await PlantedApplication.StartAsync(seed: 1, members: 1, clients: 0, wrong, right);
-        await cluster.WaitUntilAsync("some work", async () => await cluster.Members[0].Etcd.StatusAsync() is
-            { Revision: > 40 });
+        await cluster.WaitUntilAsync("some work", async () =>
+            (await cluster.Members[0].Etcd.StatusAsync()).Revision > 40);
         await right.CheckAsync(cluster);
         await wrong.CheckAsync(cluster);
 

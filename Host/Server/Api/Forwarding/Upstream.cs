@@ -6,8 +6,8 @@ using ActorEtcd.Host.Client.GrpcClient;
 namespace ActorEtcd.Host.Server.Api.Forwarding;
 
 /// <summary>
-/// The cluster behind the proxy: one connection per endpoint, used round-robin, skipping unreachable ones. Calls fail over by the
-/// <see cref="RetryRule"/>.
+/// The cluster behind the proxy: one connection per endpoint, used round-robin, skipping unreachable ones.
+/// Calls fail over by the <see cref="RetryRule"/>.
 /// </summary>
 internal sealed class Upstream : IAsyncDisposable
 {

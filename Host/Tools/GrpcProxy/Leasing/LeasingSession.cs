@@ -189,7 +189,8 @@ internal sealed class LeasingSession : IAsyncDisposable
     {
         var keys = _space.In(_leasingKeys.All);
         using var session = new WatchSession();
-        await session.AddAsync(new() { Key = keys.Key, RangeEnd = keys.End, StartRevision = next, ProgressNotify = true }, Handle);
+        await session.AddAsync(
+            new() { Key = keys.Key, RangeEnd = keys.End, StartRevision = next, ProgressNotify = true }, Handle);
         while (true)
         {
             try
