@@ -18,7 +18,9 @@ public sealed partial class NodeMessagesSpec
     [Fact]
     public void Dead_letters_between_stopped_actors_are_not_logged()
     {
-        var types = typeof(INodeMessage).Assembly.GetTypes().Concat(typeof(Etcd).Assembly.GetTypes().Where(static type => type.Namespace == typeof(Etcd).Namespace))
+        var types = typeof(INodeMessage).Assembly.GetTypes()
+            .Concat(typeof(Etcd).Assembly.GetTypes().Concat(typeof(EtcdLease).Assembly.GetTypes())
+                .Where(static type => type.Namespace == typeof(Etcd).Namespace))
             .Where(static type => !type.IsAssignableTo(typeof(RaftEffect)))
             .ToLookup(static type => type.Name);
         string[] sent =

@@ -91,7 +91,7 @@ public sealed class FormerMessagesSpec : LongTimeoutTestKit
     public void Every_command_has_an_example_here()
     {
         // Without a meaning of its own: a place holder within transactions.
-        var commands = typeof(RaftCommand).Assembly.GetTypes()
+        var commands = typeof(RaftCommand).Assembly.GetTypes().Concat(typeof(AlarmRequest).Assembly.GetTypes())
             .Where(type => type.IsSubclassOf(typeof(RaftCommand)) && type is { IsAbstract: false } && type != typeof(EmptyOp));
         Assert.Equal(commands.Select(type => type.Name).Order(), Commands.Select(command => command.GetType().Name).Distinct().Order());
     }

@@ -30,7 +30,9 @@ public sealed class GrpcFrameReaderSpec
 
         await pipe.Writer.WriteAsync(frame.AsMemory(5));
         Assert.True(await reading);
-        Assert.Equal(2 * Size, charge.Bytes);
+
+        // The body's buffer has its own charge, of up to two copies.
+        Assert.Equal(Size, charge.Bytes);
 
         reader.Release();
         Assert.Equal(3 * Size, charge.Bytes);
