@@ -20,6 +20,9 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
     /// <summary>The watch ID of stream-wide responses.</summary>
     public const long NoWatchId = -1;
 
+    /// <summary>The attempts at one revision for which memory lacks. They take several seconds.</summary>
+    private const int NoMemoryAttemptsMax = 10;
+
     private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     /// <summary>A large response takes its place in the <see cref="ProxyMemory"/>.</summary>
@@ -64,6 +67,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         var failures = 0;
         while (!_stop.IsCancellationRequested)
         {
+            var from = _next;
             try
             {
                 if (await ReceiveAsync(Source))
@@ -73,14 +77,15 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
 
                 failures = 0;
             }
-            catch (GrpcStatusException rejection) when (IsFinal(rejection.Status))
+            catch (GrpcStatusException rejection) when (IsFinal(rejection.Status)
+                || (rejection.Status.Message == Upstream.NoMemory && _next == from && failures >= NoMemoryAttemptsMax))
             {
                 owner.Tell(new UpstreamRejected(this, rejection.Status));
                 return;
             }
             catch (GrpcStatusException)
             {
-                failures++;
+                failures = _next == from ? failures + 1 : 0;
             }
             catch (OutOfMemoryException)
             {
@@ -140,7 +145,8 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         catch (GrpcCallException failure)
         {
             var status = failure.InnerException is OutOfMemoryException ? NoMemory : Upstream.StatusOf(failure);
-            return hasReceived && !IsFinal(status) ? false : throw status.ToException();
+            var hasBroken = hasReceived && !IsFinal(status) && status.Message != Upstream.NoMemory;
+            return hasBroken ? false : throw status.ToException();
         }
         finally
         {

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Services;
+using ActorEtcd.Host.Server.Net.Budgets;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
@@ -10,7 +11,8 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// until the queue drains to its low-water mark, then resumes from its cursor.
 /// </summary>
 /// <param name="rejoin">Called for each paused watcher once the queue has drained.</param>
-internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin)
+/// <param name="account">Without room in this budget, the queue takes one response at a time.</param>
+internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? account = null)
 {
     private const long HighBytes = 4 << 20;
     private const long LowBytes = 1 << 20;
@@ -20,7 +22,10 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin)
 
     private readonly Lock _gate = new();
     private readonly HashSet<ProxyWatcher> _parked = [];
+    private readonly BufferCharge _charge = new(account);
     private long _heldBytes;
+    private long _resumeAt;
+    private bool _isComplete;
 
     public UnreadResponses Responses { get; } = new();
 
@@ -30,8 +35,10 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin)
         var size = response.CalculateSize();
         lock (_gate)
         {
-            if (_heldBytes >= HighBytes)
+            var isFull = _heldBytes >= HighBytes;
+            if (isFull || _isComplete || (!_charge.TrySetSpare(_heldBytes + size) && _heldBytes > 0))
             {
+                _resumeAt = isFull ? LowBytes : 0;
                 _parked.Add(watcher);
                 return false;
             }
@@ -74,7 +81,8 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin)
         lock (_gate)
         {
             _heldBytes -= next.Size;
-            if (_heldBytes <= LowBytes && _parked.Count > 0)
+            _charge.Set(Math.Min(_charge.Bytes, _heldBytes));
+            if (_heldBytes <= _resumeAt && _parked.Count > 0)
             {
                 resumed = [.. _parked];
                 _parked.Clear();
@@ -89,7 +97,15 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin)
         return true;
     }
 
-    public void Complete() => _responses.Writer.TryComplete();
+    public void Complete()
+    {
+        _responses.Writer.TryComplete();
+        lock (_gate)
+        {
+            _isComplete = true;
+            _charge.Set(0);
+        }
+    }
 
     /// <summary>Fails the stream, so that the client reconnects and resumes.</summary>
     public void Fail(GrpcStatus status) => _responses.Writer.TryComplete(status.ToException());

@@ -18,7 +18,7 @@ internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, Revision
     private async ValueTask ServeAsync(GrpcRequestStream<WatchRequest> requests, GrpcCall call)
     {
         var context = CallContext.Of(call);
-        var outbox = new WatchOutbox(watcher => hub.Tell(new RejoinWatch(watcher)));
+        var outbox = new WatchOutbox(watcher => hub.Tell(new RejoinWatch(watcher)), call.Account);
         var stream = new WatchStream(upstream, space, seen, hub, context, outbox, call.Account);
         var sending = SendAsync(outbox, call);
         call.EndRequestsWhenClientLeaves();

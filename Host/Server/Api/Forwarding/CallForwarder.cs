@@ -10,6 +10,8 @@ namespace ActorEtcd.Host.Server.Api.Forwarding;
 /// <summary>Forwards calls unchanged: messages in both directions, cancellation, deadline and status.</summary>
 internal sealed class CallForwarder(Upstream upstream)
 {
+    private const int BulkMessageBytes = 16 * 1024;
+
     public static GrpcMethodType TypeOf(MethodDescriptor method) => (method.IsClientStreaming, method.IsServerStreaming) switch
     {
         (false, false) => GrpcMethodType.Unary,
@@ -92,6 +94,9 @@ internal sealed class CallForwarder(Upstream upstream)
         while (await duplex.TryReadAsync(call.CancellationToken) is (true, var message))
         {
             call.Audit?.Response ??= message;
+
+            // If the client stops reading, the member fills the window. Streams of small messages take too long to.
+            call.Reserve(message.Length < BulkMessageBytes ? 0 : Upstream.StreamWindowBytes);
             await call.RespondEncodedAsync(message);
             if (!await call.FlushAsync())
             {

@@ -14,6 +14,8 @@ internal sealed class Upstream : IAsyncDisposable
     /// <summary>A read with this refusal is repeated. A write has taken effect.</summary>
     public const string NoMemory = "the gRPC proxy has no memory left for the response; give it more";
 
+    public const int StreamWindowBytes = 1 << 20;
+
     private static readonly TimeSpan ReachWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan MemoryPause = TimeSpan.FromMilliseconds(200);
@@ -121,7 +123,7 @@ internal sealed class Upstream : IAsyncDisposable
         var channel = new GrpcChannelOptions
         {
             ConnectTimeout = ReachWithin,
-            StreamWindowBytes = 1 << 20,
+            StreamWindowBytes = StreamWindowBytes,
             ResponseBytesMax = _options.ReceiveBytesMax,
             NewResponse = _newResponse,
             KeepAliveTime = _options.DialKeepAliveTime > TimeSpan.Zero ? _options.DialKeepAliveTime : Timeout.InfiniteTimeSpan,
