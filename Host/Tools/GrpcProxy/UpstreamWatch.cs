@@ -64,7 +64,8 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
 
     private async Task RunAsync()
     {
-        var failures = 0;
+        // Counted apart, or the first lack of memory after a long outage would be the last.
+        var (failures, withoutMemory) = (0, 0);
         while (!_stop.IsCancellationRequested)
         {
             var from = _next;
@@ -75,17 +76,18 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
                     return;
                 }
 
-                failures = 0;
+                (failures, withoutMemory) = (0, 0);
             }
             catch (GrpcStatusException rejection) when (IsFinal(rejection.Status)
-                || (rejection.Status.Message == Upstream.NoMemory && _next == from && failures >= NoMemoryAttemptsMax))
+                || (LacksMemory(rejection) && _next == from && withoutMemory >= NoMemoryAttemptsMax))
             {
                 owner.Tell(new UpstreamRejected(this, rejection.Status));
                 return;
             }
-            catch (GrpcStatusException)
+            catch (GrpcStatusException failure)
             {
                 failures = _next == from ? failures + 1 : 0;
+                withoutMemory = _next == from && LacksMemory(failure) ? withoutMemory + 1 : 0;
             }
             catch (OutOfMemoryException)
             {
@@ -101,6 +103,8 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             await Retry.WaitUnlessStoppedAsync(time, _stop.Token, failures);
         }
     }
+
+    private static bool LacksMemory(GrpcStatusException failure) => failure.Status.Message == Upstream.NoMemory;
 
     // A response that is too large would be so again, and the watch would stay silent.
     private static bool IsFinal(GrpcStatus status) => Refusals.IsLoginEnded(status)

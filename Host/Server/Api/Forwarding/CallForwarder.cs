@@ -95,7 +95,7 @@ internal sealed class CallForwarder(Upstream upstream)
         {
             call.Audit?.Response ??= message;
 
-            // If the client stops reading, the member fills the window. Streams of small messages take too long to.
+            // If the client stops reading, the member fills the window. With small messages that takes long.
             call.Reserve(message.Length < BulkMessageBytes ? 0 : Upstream.StreamWindowBytes);
             await call.RespondEncodedAsync(message);
             if (!await call.FlushAsync())
