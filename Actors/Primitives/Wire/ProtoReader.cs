@@ -24,6 +24,9 @@ internal ref struct ProtoReader
 
     public WireType Type { get; private set; }
 
+    /// <summary>The number of bytes that have been read.</summary>
+    public readonly int Position => _position;
+
     /// <summary>Moves to the next field; false at the end of the message.</summary>
     public bool Next()
     {

@@ -16,9 +16,9 @@ internal abstract class ClientCall : IHeaderReceiver
     private const int MessageHeaderSize = 5;
     private const string CutOff = "the stream ended without a status";
 
-    /// <summary>The shared pool would keep a buffer of every size on the way to a larger message.</summary>
-    private const int AdoptedBytesMin = 64 * 1024;
-
+    /// <summary>The memory that was granted for the next message. Unlike the other fields, any thread sets it.</summary>
+    private volatile byte[]? _granted;
+    private bool _hasAsked;
     private byte[]? _adopted;
     private int _adoptedCount;
     private byte[] _partial = [];
@@ -63,8 +63,14 @@ internal abstract class ClientCall : IHeaderReceiver
     /// <summary>Null if received bytes are credited to the server at once.</summary>
     public virtual ReadCredit? ReadCredit => null;
 
-    /// <summary>Bytes received since the last credit of this stream.</summary>
+    /// <summary>Bytes received since the last credit of this stream, less those that were credited ahead.</summary>
     public int Uncredited { get; set; }
+
+    /// <summary>The stream gets no credit meanwhile, so the message that waits for memory cannot be complete.</summary>
+    public bool AwaitsMemory => _hasAsked && _granted is null;
+
+    /// <summary>False when something may still refer to the object after it has completed, such as a deadline.</summary>
+    public bool Reusable { get; set; } = true;
 
     public void OnHeader(HeaderField field)
     {
@@ -135,13 +141,13 @@ internal abstract class ClientCall : IHeaderReceiver
             : new GrpcCallException(CodeOfHttp(_httpStatus), $"HTTP status {_httpStatus}");
     }
 
-    /// <summary>Completes the call; null means OK. Called once, outside the gate.</summary>
+    /// <summary>
+    /// Completes the call; null means OK. Called once, outside the gate. The reader may still be using the buffers.
+    /// </summary>
     public void Complete(Exception? failure)
     {
         DeadlineTimer?.Dispose();
         Cancellation.Unregister();
-        ReleasePartial();
-        _adopted = null;
         OnCompleted(failure);
     }
 
@@ -162,6 +168,7 @@ internal abstract class ClientCall : IHeaderReceiver
         Ended = false;
         HalfClosed = false;
         Uncredited = 0;
+        (_adopted, _partial, _partialCount) = (null, [], 0);
     }
 
     private static StatusCode CodeOfHttp(int status)
@@ -201,10 +208,15 @@ internal abstract class ClientCall : IHeaderReceiver
                     $"grpc: received message larger than max ({length} vs. {Connection.Options.ResponseBytesMax})");
             }
 
-            if (length >= AdoptedBytesMin && Adopts)
+            if (Adopts && length >= Connection.Options.Memory.AdoptedBytesMin)
             {
-                _adoptedCount = 0;
-                bytes = Fill(_adopted = Connection.Options.NewResponse((int)length), bytes[MessageHeaderSize..]);
+                if (MemoryFor((int)length) is not { } message)
+                {
+                    break;
+                }
+
+                (_adopted, _adoptedCount) = (message, 0);
+                bytes = Fill(message, bytes[MessageHeaderSize..]);
                 continue;
             }
 
@@ -218,6 +230,42 @@ internal abstract class ClientCall : IHeaderReceiver
         }
 
         return bytes;
+    }
+
+    /// <returns>Null until it is granted. The rest of the message then brings the reader back.</returns>
+    private byte[]? MemoryFor(int length)
+    {
+        if (length <= Connection.Options.StreamWindowBytes)
+        {
+            return Connection.Options.Memory.Take(length);
+        }
+
+        if (!_hasAsked)
+        {
+            (_hasAsked, Reusable) = (true, false);
+            _ = AskAsync(length);
+        }
+
+        if (_granted is not { } message)
+        {
+            return null;
+        }
+
+        (_hasAsked, _granted) = (false, null);
+        return message;
+    }
+
+    private async Task AskAsync(int length)
+    {
+        try
+        {
+            _granted = await Connection.Options.Memory.TakeAsync(length, () => Ended).ConfigureAwait(false);
+            Connection.CreditAhead(this, length - Connection.Options.StreamWindowBytes);
+        }
+        catch (Exception failure)
+        {
+            Connection.CancelReading(this, failure);
+        }
     }
 
     /// <returns>The bytes that follow the message.</returns>

@@ -13,6 +13,10 @@ internal sealed partial class ClientConnection
     private int _uncredited;
     private bool _goingAway;
 
+    /// <summary>Fails a call whose response cannot be taken in.</summary>
+    public void CancelReading(ClientCall call, Exception cause) => Cancel(
+        call, cause as GrpcCallException ?? new(StatusCode.Internal, "cannot read response: " + cause.Message, cause));
+
     private static GrpcCallException ProtocolError(string what)
     {
         return new GrpcCallException(StatusCode.Unavailable, "HTTP/2 protocol error: " + what);
@@ -121,36 +125,24 @@ internal sealed partial class ClientConnection
         }
 
         ReadOnlySpan<byte> data = frame.Content;
-        int uncounted = frame.Payload.Length - (call.ReadCredit is null ? 0 : data.Length);
-        bool ends = (frame.Flags & Frames.EndStream) != 0;
-        if (uncounted > 0 && !ends)
-        {
-            Credit(call, uncounted);
-        }
-
         try
         {
             call.OnData(data);
         }
-        catch (GrpcCallException failure)
-        {
-            Cancel(call, failure);
-            return;
-        }
         catch (Exception failure)
         {
-            string why = "cannot read response: " + failure.Message;
-            Cancel(call, new GrpcCallException(StatusCode.Internal, why, failure));
+            CancelReading(call, failure);
             return;
         }
 
-        if (ends)
+        int withheld = data.Length - (call.ReadCredit?.OnData(data.Length) ?? data.Length);
+        if ((frame.Flags & Frames.EndStream) != 0)
         {
             End(call, call.EndStatus());
         }
-        else if (call.ReadCredit?.OnData(data.Length) is > 0 and var early)
+        else
         {
-            Credit(call, early);
+            Credit(call, frame.Payload.Length - withheld);
         }
     }
 
@@ -198,7 +190,9 @@ internal sealed partial class ClientConnection
             Frames.ErrorCancel => StatusCode.Canceled,
             Frames.ErrorEnhanceYourCalm => StatusCode.ResourceExhausted,
             Frames.ErrorInadequateSecurity => StatusCode.PermissionDenied,
-            _ => StatusCode.Internal,
+
+            // The server has lost patience with us, so a read may be repeated.
+            _ => call.AwaitsMemory ? StatusCode.Unavailable : StatusCode.Internal,
         };
         lock (_gate)
         {

@@ -73,13 +73,31 @@ internal sealed partial class ClientConnection
         lock (_gate)
         {
             call.Uncredited += bytes;
-            if (call.Ended || call.Uncredited < Options.StreamWindowBytes / 2)
+            if (call.Ended || call.AwaitsMemory || call.Uncredited < Options.StreamWindowBytes / 2)
             {
                 return;
             }
 
             AppendWindowUpdate(call.StreamId, call.Uncredited);
             call.Uncredited = 0;
+        }
+
+        FlushUnlessDeferred();
+    }
+
+    /// <summary>Lets the server send bytes that have their memory, and whatever credit is due.</summary>
+    public void CreditAhead(ClientCall call, int bytes)
+    {
+        lock (_gate)
+        {
+            if (call.Ended)
+            {
+                return;
+            }
+
+            int due = Math.Max(0, call.Uncredited);
+            AppendWindowUpdate(call.StreamId, due + bytes);
+            call.Uncredited -= due + bytes;
         }
 
         FlushUnlessDeferred();

@@ -22,8 +22,7 @@ internal sealed record GrpcChannelOptions
     /// <summary>Largest response message; a larger one fails its call with ResourceExhausted.</summary>
     public int ResponseBytesMax { get; init; } = int.MaxValue;
 
-    /// <summary>Allocates an adopted response. A <see cref="GrpcCallException"/> fails only that call.</summary>
-    public Func<int, byte[]> NewResponse { get; init; } = HeapLimit.NewBytes;
+    public ResponseMemory Memory { get; init; } = ResponseMemory.Unbounded;
 
     /// <summary>
     /// Make unary calls synchronously on the caller's thread, which saves short-lived programs the start-up cost of asynchronous

@@ -18,12 +18,6 @@ internal sealed class UnaryCall<TRequest, TResponse> : ClientCall, IValueTaskSou
         _source.RunContinuationsAsynchronously = !connection.Options.InlineContinuations;
     }
 
-    /// <summary>
-    /// False when a deadline or a cancellation may still refer to the object after it has completed; such a call
-    /// must not be reused.
-    /// </summary>
-    public bool Reusable { get; set; } = true;
-
     public ValueTask<TResponse> Task => new(this, _source.Version);
 
     public TResponse GetResult(short token)

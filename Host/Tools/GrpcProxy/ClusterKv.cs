@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
-/// <summary>Forwards KV requests to the cluster. Without a namespace, responses are returned without re-encoding.</summary>
+/// <summary>Forwards KV requests to the cluster. Responses stay encoded.</summary>
 internal sealed class ClusterKv(Upstream upstream, KeyNamespace space, RevisionsSeen seen, bool ordersReads) : IClusterKv
 {
     private const int StaleResponsesMaxPerEndpoint = 5;
@@ -16,37 +16,37 @@ internal sealed class ClusterKv(Upstream upstream, KeyNamespace space, Revisions
 
     private static readonly RangeRequest Newest = new() { Key = ByteString.CopyFromUtf8("_"), KeysOnly = true };
 
-    public async Task<byte[]> RangeAsync(RangeRequest request, CallContext context)
+    public async Task<ReadOnlyMemory<byte>> RangeAsync(RangeRequest request, CallContext context)
     {
         var response = await ReadAsync(RawMethod.Range, Encode(space.In(request)), context);
-        return space.IsWhole ? response : Encode(space.Out(RangeResponse.Parser.ParseFrom(response)));
+        return space.Out(response, RangeResponse.Descriptor);
     }
 
-    public async Task<byte[]> PutAsync(PutRequest request, CallContext context)
+    public async Task<ReadOnlyMemory<byte>> PutAsync(PutRequest request, CallContext context)
     {
         var response = await WriteAsync(RawMethod.Put, Encode(space.In(request)), context);
-        return space.IsWhole ? response : Encode(space.Out(PutResponse.Parser.ParseFrom(response)));
+        return space.Out(response, PutResponse.Descriptor);
     }
 
-    public async Task<byte[]> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
+    public async Task<ReadOnlyMemory<byte>> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
     {
         var response = await WriteAsync(RawMethod.DeleteRange, Encode(space.In(request)), context);
-        return space.IsWhole ? response : Encode(space.Out(DeleteRangeResponse.Parser.ParseFrom(response)));
+        return space.Out(response, DeleteRangeResponse.Descriptor);
     }
 
-    public Task<byte[]> TxnAsync(TxnRequest request, CallContext context)
+    public Task<ReadOnlyMemory<byte>> TxnAsync(TxnRequest request, CallContext context)
         => TxnAsync(request, context, mayRepeat: !TxnKeys.HasWrites(request));
 
     /// <param name="request">The transaction, with client-visible keys.</param>
     /// <param name="context">The caller's identity and deadline.</param>
     /// <param name="mayRepeat">Whether the request is safe to retry on another endpoint.</param>
-    public async Task<byte[]> TxnAsync(TxnRequest request, CallContext context, bool mayRepeat)
+    public async Task<ReadOnlyMemory<byte>> TxnAsync(TxnRequest request, CallContext context, bool mayRepeat)
     {
         var encoded = Encode(space.In(request));
         var response = mayRepeat
             ? await ReadAsync(RawMethod.Txn, encoded, context)
             : await WriteAsync(RawMethod.Txn, encoded, context);
-        return space.IsWhole ? response : Encode(space.Out(TxnResponse.Parser.ParseFrom(response)));
+        return space.Out(response, TxnResponse.Descriptor);
     }
 
     private static byte[] Encode(IMessage message) => HeapLimit.WithLargeArrays(message, MessageExtensions.ToByteArray);

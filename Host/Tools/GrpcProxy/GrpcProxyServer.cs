@@ -40,6 +40,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
 
     private readonly GrpcProxyOptions _options;
     private readonly LogWriter _log;
+    private readonly ProxyMemory _memory = new(TimeProvider.System);
     private readonly Upstream _upstream;
     private readonly KeyNamespace _space;
     private readonly ActorSystem _system;
@@ -59,7 +60,7 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
     {
         _options = options;
         _log = log;
-        _upstream = new Upstream(options, new ProxyMemory(TimeProvider.System).NewResponse);
+        _upstream = new Upstream(options, _memory);
         _space = new KeyNamespace(options.Namespace);
         var akkaLog = AkkaLogSetup.Use(log);
         _system = ActorSystem.Create("grpc-proxy", AkkaConfig.ForActorsAlone());
@@ -149,6 +150,10 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
             new ClientListenerOptions
             {
                 EndPoints = [endPoint],
+                Budgets = new(ClientLimits.OfProcess(), new(), loggers.CreateLogger(Caller), TimeProvider.System)
+                {
+                    IsHeapScarce = _memory.IsScarce,
+                },
                 Grpc = new GrpcOptions { MaxRequestBytes = RequestBytesMax, Leader = _leader, Stopping = _endStreams.Token },
                 MaxConcurrentStreams = _options.MaxConcurrentStreams,
                 KeepAliveMinTime = _options.KeepAliveMinTime,

@@ -8,14 +8,14 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 internal interface IClusterKv
 {
     /// <exception cref="GrpcStatusException">The cluster returned an error or is unreachable.</exception>
-    Task<byte[]> RangeAsync(RangeRequest request, CallContext context);
+    Task<ReadOnlyMemory<byte>> RangeAsync(RangeRequest request, CallContext context);
 
     /// <inheritdoc cref="RangeAsync"/>
-    Task<byte[]> PutAsync(PutRequest request, CallContext context);
+    Task<ReadOnlyMemory<byte>> PutAsync(PutRequest request, CallContext context);
 
     /// <inheritdoc cref="RangeAsync"/>
-    Task<byte[]> DeleteRangeAsync(DeleteRangeRequest request, CallContext context);
+    Task<ReadOnlyMemory<byte>> DeleteRangeAsync(DeleteRangeRequest request, CallContext context);
 
     /// <inheritdoc cref="RangeAsync"/>
-    Task<byte[]> TxnAsync(TxnRequest request, CallContext context);
+    Task<ReadOnlyMemory<byte>> TxnAsync(TxnRequest request, CallContext context);
 }

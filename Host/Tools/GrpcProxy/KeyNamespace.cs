@@ -1,8 +1,11 @@
+using System.Runtime.InteropServices;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
+using ActorEtcd.Wire;
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
@@ -12,6 +15,8 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// </summary>
 internal sealed class KeyNamespace(string prefix)
 {
+    private static readonly FieldDescriptor KeyField = KeyValue.Descriptor.FindFieldByNumber(KeyValue.KeyFieldNumber);
+
     private readonly ByteString _prefix = ByteString.CopyFromUtf8(prefix);
     private readonly ByteString _end = KeyRange.PrefixEnd(ByteString.CopyFromUtf8(prefix));
 
@@ -64,40 +69,9 @@ internal sealed class KeyNamespace(string prefix)
         return request;
     }
 
-    public RangeResponse Out(RangeResponse response)
-    {
-        OutAll(response.Kvs);
-        return response;
-    }
-
-    public PutResponse Out(PutResponse response)
-    {
-        Out(response.PrevKv);
-        return response;
-    }
-
-    public DeleteRangeResponse Out(DeleteRangeResponse response)
-    {
-        OutAll(response.PrevKvs);
-        return response;
-    }
-
-    public TxnResponse Out(TxnResponse response)
-    {
-        foreach (var reply in response.Responses)
-        {
-            switch (reply.ResponseCase)
-            {
-                case ResponseOp.ResponseOneofCase.ResponseRange: Out(reply.ResponseRange); break;
-                case ResponseOp.ResponseOneofCase.ResponsePut: Out(reply.ResponsePut); break;
-                case ResponseOp.ResponseOneofCase.ResponseDeleteRange: Out(reply.ResponseDeleteRange); break;
-                case ResponseOp.ResponseOneofCase.ResponseTxn: Out(reply.ResponseTxn); break;
-                default: break;
-            }
-        }
-
-        return response;
-    }
+    /// <summary>Strips the keys of all pairs in an encoded response. It does so in place, which takes no memory.</summary>
+    public ReadOnlyMemory<byte> Out(byte[] response, MessageDescriptor type)
+        => IsWhole ? response : Strip(response, type);
 
     /// <summary>Keeps only the attached keys that are in the namespace.</summary>
     public LeaseTimeToLiveResponse Out(LeaseTimeToLiveResponse response)
@@ -108,39 +82,40 @@ internal sealed class KeyNamespace(string prefix)
         return response;
     }
 
-    public void Out(IEnumerable<Event> events)
-    {
-        if (IsWhole)
-        {
-            return;
-        }
-
-        foreach (var watchEvent in events)
-        {
-            Out(watchEvent.Kv);
-            Out(watchEvent.PrevKv);
-        }
-    }
-
-    public KeyValue? Out(KeyValue? pair)
-    {
-        if (pair is not null)
-        {
-            pair.Key = Out(pair.Key);
-        }
-
-        return pair;
-    }
-
     // Reject an empty key here: once prefixed, it would look valid to the cluster.
     private KeyInterval Named(ByteString key, ByteString end)
         => key.IsEmpty && !IsWhole ? throw EtcdErrors.EmptyKey.ToException() : new KeyInterval(key, end);
 
-    private void OutAll(IEnumerable<KeyValue> pairs)
+    // Fields only get shorter, so each is written before the place where the next begins.
+    private ReadOnlyMemory<byte> Strip(Memory<byte> message, MessageDescriptor type)
     {
-        foreach (var pair in pairs)
+        var reader = new ProtoReader(message);
+        var written = 0;
+        for (var start = 0; reader.Next(); start = reader.Position)
         {
-            Out(pair);
+            var (field, tagEnd) = (type.FindFieldByNumber(reader.Field), reader.Position);
+            if (field != KeyField && field?.FieldType != FieldType.Message)
+            {
+                reader.Skip();
+                Append(message[start..reader.Position]);
+                continue;
+            }
+
+            var content = reader.Bytes();
+            content = field != KeyField ? Strip(MemoryMarshal.AsMemory(content), field.MessageType)
+                : content.Span.StartsWith(_prefix.Span) ? content[_prefix.Length..]
+                : content;
+            Append(message[start..tagEnd]);
+            written += Varint.Write(message.Span[written..], (ulong)content.Length);
+            Append(content);
+        }
+
+        return message[..written];
+
+        void Append(ReadOnlyMemory<byte> bytes)
+        {
+            bytes.CopyTo(message[written..]);
+            written += bytes.Length;
         }
     }
 

@@ -57,7 +57,7 @@ internal sealed class KvProxy(
         var begun = _cache.Begin();
         var revision = request.Revision;
         var response = await kv.RangeAsync(request, context);
-        _cache.Add(entry, keys, revision, response, begun);
+        _cache.Add(entry, keys, revision, response.Span, begun);
         metrics.CacheKeys.Set(_cache.Count);
         await call.RespondEncodedAsync(response);
     }
@@ -131,8 +131,11 @@ internal sealed class KvProxy(
         await call.RespondEncodedAsync(response);
     }
 
-    private async Task<byte[]> WriteAsync<TRequest>(
-        IReadOnlyList<KeyInterval> written, Func<TRequest, CallContext, Task<byte[]>> write, TRequest request, GrpcCall call)
+    private async Task<ReadOnlyMemory<byte>> WriteAsync<TRequest>(
+        IReadOnlyList<KeyInterval> written,
+        Func<TRequest, CallContext, Task<ReadOnlyMemory<byte>>> write,
+        TRequest request,
+        GrpcCall call)
     {
         InvalidateAll(written);
         try

@@ -7,6 +7,7 @@ using ActorEtcd.Host.Protos.V3lockpb;
 using ActorEtcd.Host.Server.Api.Forwarding;
 using ActorEtcd.Host.Server.Api.Grpc;
 using Google.Protobuf;
+using Google.Protobuf.Reflection;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
@@ -33,9 +34,9 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space, N
         Unary(table, Election, "Campaign", CampaignRequest.Parser, CampaignResponse.Parser, request => request.Name = space.In(request.Name), response => Out(response.Leader), static request => request.Lease);
         Unary(table, Election, "Proclaim", ProclaimRequest.Parser, ProclaimResponse.Parser, request => In(request.Leader), static _ => { }, static request => request.Leader?.Lease ?? 0);
         Unary(table, Election, "Resign", ResignRequest.Parser, ResignResponse.Parser, request => In(request.Leader), static _ => { });
-        Unary(table, Election, "Leader", LeaderRequest.Parser, LeaderResponse.Parser, request => request.Name = space.In(request.Name), response => space.Out(response.Kv), mayRepeat: true);
-        Stream(table, Election, "Observe", LeaderRequest.Parser, LeaderResponse.Parser, request => request.Name = space.In(request.Name), response => space.Out(response.Kv));
-        Stream(table, EtcdMethods.Kv, "RangeStream", RangeRequest.Parser, RangeStreamResponse.Parser, request => space.In(request), response => space.Out(response.RangeResponse));
+        Unary(table, Election, "Leader", LeaderRequest.Parser, LeaderResponse.Parser, request => request.Name = space.In(request.Name), response => response.Kv?.Key = space.Out(response.Kv.Key), mayRepeat: true);
+        Stream(table, Election, "Observe", LeaderRequest.Parser, LeaderResponse.Descriptor, request => request.Name = space.In(request.Name));
+        Stream(table, EtcdMethods.Kv, "RangeStream", RangeRequest.Parser, RangeStreamResponse.Descriptor, request => space.In(request));
     }
 
     private static GrpcStatusException Refusal(string what)
@@ -92,41 +93,20 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space, N
         });
     }
 
-    private void Stream<TRequest, TResponse>(
+    private void Stream<TRequest>(
         GrpcMethodTable table,
         string service,
         string name,
         MessageParser<TRequest> requests,
-        MessageParser<TResponse> responses,
-        Action<TRequest> takeIn,
-        Action<TResponse> takeOut)
+        MessageDescriptor responses,
+        Action<TRequest> takeIn)
         where TRequest : IMessage<TRequest>
-        where TResponse : IMessage<TResponse>
     {
-        var method = RawMethod.Of(service, name);
-        table.ServerStream(Rpcs.Of(service, name), space.ParserOf(requests), async (request, call) =>
+        var (method, forwarder) = (RawMethod.Of(service, name), new CallForwarder(upstream));
+        table.ServerStream(Rpcs.Of(service, name), space.ParserOf(requests), (request, call) =>
         {
             takeIn(request);
-            var context = CallContext.Of(call);
-            var channel = await upstream.PickAsync(context);
-            try
-            {
-                await using var replies = channel.ServerStreaming(
-                    method, request.ToByteArray(), context.Remaining, context.Cancellation, context.Metadata);
-                while (await replies.TryReadAsync(context.Cancellation) is (true, var message))
-                {
-                    var reply = responses.ParseFrom(message);
-                    takeOut(reply);
-                    if (!await call.RespondAndFlushAsync(reply))
-                    {
-                        return;
-                    }
-                }
-            }
-            catch (GrpcCallException failure)
-            {
-                throw Upstream.StatusOf(failure).ToException();
-            }
+            return forwarder.ServerStreamAsync(call, method, request.ToByteArray(), reply => space.Out(reply, responses));
         });
     }
 }

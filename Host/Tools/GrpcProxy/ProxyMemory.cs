@@ -6,60 +6,137 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// Divides the proxy's heap. Its clients have the budgets of the <see cref="MemoryPlan"/>, and the caches a share each.
-/// Large responses get what all of these leave of five eighths, as the collector counts it.
+/// Responses get what all of these leave of five eighths, as the collector counts it. They are neither decoded nor
+/// copied, so each takes its length, once.
 /// </summary>
-internal sealed class ProxyMemory(TimeProvider time)
+internal sealed class ProxyMemory(TimeProvider time) : ResponseMemory
 {
     private static readonly HeapShare Cache = new("Cached responses, and keys that the proxy owns", 1, 16)
     {
         BytesMax = 64 << 20,
     };
 
-    /// <summary>The rest is for requests, and for the copies that a namespace makes of a response.</summary>
-    private static readonly HeapShare WithResponses = new("Everything, when a large response begins", 5, 8);
+    /// <summary>The rest is for requests, and for what clients take later.</summary>
+    private static readonly HeapShare WithResponses = new("Everything, when a response begins", 5, 8);
+
+    /// <summary>A response leaves as much again up to this, so that slow readers of lists hold up no event.</summary>
+    private static readonly HeapShare LeftOver = new("Room for smaller responses", 1, 16);
+
+    private static readonly HeapShare Waiting = new("The first bytes of responses that wait", 1, 16);
 
     /// <summary>Free regions count against the limit too. At the limit, even small allocations fail.</summary>
-    private static readonly HeapShare WithFreeRegions = new("The same, and what the collector keeps", 7, 8);
+    private static readonly HeapShare WithFreeRegions = new("Everything, and what the collector keeps", 7, 8);
 
     /// <summary>A collection that has freed too little is not repeated for every call that waits.</summary>
-    private static readonly TimeSpan CollectionPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CollectionPause = TimeSpan.FromMilliseconds(200);
+
+    private static readonly TimeSpan WaitPause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>For any of the waiting responses to get its memory. Stalled streams are ended much earlier.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
     private readonly Lock _gate = new();
+
+    /// <summary>When a collection last freed too little.</summary>
     private long? _fullAt;
+
+    /// <summary>What the last collection has left.</summary>
+    private long _liveBytes;
+    private long _grantedAt;
+    private int _waiting;
 
     /// <summary>For each of the two caches.</summary>
     public static long CacheBytesMax => Cache.Of(HeapLimit.Bytes);
 
-    /// <exception cref="GrpcCallException">The response does not fit now, or ever.</exception>
-    public byte[] NewResponse(int length)
+    /// <summary>The budget of a call covers less than this.</summary>
+    public override int AdoptedBytesMin => 4096;
+
+    /// <summary>Whether a response has just found no room.</summary>
+    public bool IsScarce() => IsFullWithin(TimeSpan.FromSeconds(2));
+
+    /// <exception cref="GrpcCallException">The response does not fit now.</exception>
+    public override byte[] Take(int length) => TryNew(length) ?? throw Busy();
+
+    /// <exception cref="GrpcCallException">The response does not fit, or too many wait.</exception>
+    public override async ValueTask<byte[]> TakeAsync(int length, Func<bool> hasCallEnded)
     {
-        var usedMax = WithResponses.Of(HeapLimit.Bytes) - length;
-        if (usedMax < 0)
+        if (UsedMaxBefore(length) < 0)
         {
-            throw new GrpcCallException(
-                StatusCode.ResourceExhausted,
-                $"a response of {length} bytes is too large for the gRPC proxy; read in pages, or give it more memory");
+            throw TooLarge(length);
         }
 
+        var (response, since) = (TryNew(length), time.GetTimestamp());
+        if (response is not null)
+        {
+            return response;
+        }
+
+        try
+        {
+            var waitingBytes = (long)Interlocked.Increment(ref _waiting) * Upstream.StreamWindowBytes;
+            while (waitingBytes <= Waiting.Of(HeapLimit.Bytes) && !hasCallEnded())
+            {
+                if (TryNew(length) is { } granted)
+                {
+                    Volatile.Write(ref _grantedAt, time.GetTimestamp());
+                    return granted;
+                }
+
+                if (time.GetElapsedTime(Math.Max(since, Volatile.Read(ref _grantedAt))) > Patience)
+                {
+                    throw TooLarge(length);
+                }
+
+                await Task.Delay(WaitPause, time);
+            }
+
+            throw Busy();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    private static GrpcCallException Busy() => new(StatusCode.ResourceExhausted, Upstream.NoMemory);
+
+    private static GrpcCallException TooLarge(int length) => new(
+        StatusCode.ResourceExhausted,
+        $"a response of {length} bytes is too large for the gRPC proxy; read in pages, or give it more memory");
+
+    private static long UsedMaxBefore(int length)
+        => WithResponses.Of(HeapLimit.Bytes) - length - Math.Min(length, LeftOver.Of(HeapLimit.Bytes));
+
+    private byte[]? TryNew(int length)
+    {
         lock (_gate)
         {
             var (used, last) = (GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo());
             var kept = last.TotalCommittedBytes - last.HeapSizeBytes + last.FragmentedBytes;
+            var usedMax = UsedMaxBefore(length);
             return (used <= usedMax && used + kept + length <= WithFreeRegions.Of(HeapLimit.Bytes)) || Collect(usedMax)
                 ? HeapLimit.NewBytes(length)
-                : throw new GrpcCallException(StatusCode.ResourceExhausted, Upstream.NoMemory);
+                : null;
+        }
+    }
+
+    private bool IsFullWithin(TimeSpan period)
+    {
+        lock (_gate)
+        {
+            return _fullAt is { } fullAt && time.GetElapsedTime(fullAt) < period;
         }
     }
 
     private bool Collect(long usedMax)
     {
-        if (_fullAt is { } fullAt && time.GetElapsedTime(fullAt) < CollectionPause)
+        if (_liveBytes <= usedMax || !IsFullWithin(CollectionPause))
         {
-            return false;
+            HeapLimit.ReleaseFreeRegions();
+            _liveBytes = GC.GetTotalMemory(forceFullCollection: false);
+            _fullAt = _liveBytes > usedMax ? time.GetTimestamp() : _fullAt;
         }
 
-        HeapLimit.ReleaseFreeRegions();
-        _fullAt = GC.GetTotalMemory(forceFullCollection: false) > usedMax ? time.GetTimestamp() : null;
-        return _fullAt is null;
+        return _liveBytes <= usedMax;
     }
 }

@@ -1,10 +1,11 @@
 using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Protos.Etcdserverpb;
 using Akka.Actor;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
-/// Routes watches to one actor per key range and credentials, created for the first watch and stopped after the last. Clients with
+/// Routes watches to one actor per request and credentials, created for the first watch and stopped after the last. Clients with
 /// different credentials share nothing, so the cluster checks each one's rights for as long as it watches.
 /// <code>
 /// JoinWatch, LeaveWatch      adds or removes the watch and forwards the message, in order
@@ -52,7 +53,7 @@ internal sealed class ProxyWatchHubActor : UntypedActor
     }
 
     private static Sharing KeyOf(ProxyWatcher watcher)
-        => new(watcher.Keys, watcher.Context.Identity, watcher.Context.RequiresLeader, watcher.WantsPrevKv);
+        => new(watcher.Upstream, watcher.Context.Identity, watcher.Context.RequiresLeader);
 
     private Entry? Find(ProxyWatcher watcher) => _ranges.GetValueOrDefault(KeyOf(watcher));
 
@@ -97,8 +98,7 @@ internal sealed class ProxyWatchHubActor : UntypedActor
     }
 
     /// <param name="RequiresLeader">Only such an upstream watch leaves an isolated member.</param>
-    /// <param name="PrevKv">The previous values of a delete can be a thousand times its keys.</param>
-    private readonly record struct Sharing(KeyInterval Keys, string Identity, bool RequiresLeader, bool PrevKv);
+    private readonly record struct Sharing(WatchCreateRequest Request, string Identity, bool RequiresLeader);
 
     private sealed class Entry(IActorRef actor)
     {

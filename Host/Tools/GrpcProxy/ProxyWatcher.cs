@@ -1,6 +1,6 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Server.Api.Forwarding;
+using static ActorEtcd.Host.Protos.Etcdserverpb.WatchCreateRequest.Types;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
@@ -10,23 +10,32 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// </summary>
 internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest request, CallContext context, WatchOutbox outbox)
 {
-    private readonly bool _noPut = request.Filters.Contains(WatchCreateRequest.Types.FilterType.Noput);
-    private readonly bool _noDelete = request.Filters.Contains(WatchCreateRequest.Types.FilterType.Nodelete);
+    private readonly bool _wantsProgress = request.ProgressNotify;
 
     public long Id => id;
 
     /// <summary>The watched range, including the namespace prefix.</summary>
-    public KeyInterval Keys => keys;
+    public KeyInterval Keys => new(Upstream.Key, Upstream.RangeEnd);
 
     /// <summary>The start revision in the client's request; 0 for future events only.</summary>
-    public long RequestedStart => request.StartRevision;
+    public long RequestedStart { get; } = request.StartRevision;
 
     /// <summary>Orders the watchers of a range by their arrival.</summary>
     public long Serial { get; set; }
 
-    public bool WantsPrevKv => request.PrevKv;
+    /// <summary>What the cluster is asked for. It filters, so that the proxy need not read the events.</summary>
+    public WatchCreateRequest Upstream { get; } = new()
+    {
+        Key = keys.Key,
+        RangeEnd = keys.End,
+        PrevKv = request.PrevKv,
+        Filters = { Enum.GetValues<FilterType>().Where(request.Filters.Contains) },
 
-    public bool TakesFragments => request.Fragment;
+        // They advance the revision at which the watch resumes.
+        ProgressNotify = true,
+    };
+
+    public bool TakesFragments { get; } = request.Fragment;
 
     /// <summary>The client's call context, used when an upstream watch is opened on its behalf.</summary>
     public CallContext Context => context;
@@ -40,8 +49,5 @@ internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest
     public bool IsCancelled { get; set; }
 
     /// <summary>A shared upstream watch may be behind this one, whose client would then resume too early.</summary>
-    public bool WantsProgress(long revision) => request.ProgressNotify && revision >= RequestedStart && revision >= Next - 1;
-
-    public bool Wants(Event watchEvent) => watchEvent.Kv.ModRevision >= Next
-        && !(watchEvent.Type == Event.Types.EventType.Put ? _noPut : _noDelete);
+    public bool WantsProgress(long revision) => _wantsProgress && revision >= RequestedStart && revision >= Next - 1;
 }

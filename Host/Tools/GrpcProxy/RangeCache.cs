@@ -73,7 +73,7 @@ internal sealed class RangeCache(int entriesMax, long bytesMax, TimeProvider tim
         }
     }
 
-    public void Add(ByteString request, KeyInterval keys, long revision, byte[] response, ReadStart begun)
+    public void Add(ByteString request, KeyInterval keys, long revision, ReadOnlySpan<byte> response, ReadStart begun)
     {
         if (response.Length > EntryBytesMax)
         {
@@ -92,7 +92,7 @@ internal sealed class RangeCache(int entriesMax, long bytesMax, TimeProvider tim
                 Remove(former);
             }
 
-            var entry = new Entry(request, keys, response, begun.At);
+            var entry = new Entry(request, keys, response.ToArray(), begun.At);
             _entries.Add(entry.Key, entry);
             entry.Use = _byUse.AddFirst(entry);
             _bytes += entry.Size;

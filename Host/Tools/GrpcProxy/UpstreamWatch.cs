@@ -6,6 +6,7 @@ using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Forwarding;
 using Akka.Actor;
+using Google.Protobuf;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
@@ -20,24 +21,15 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
     /// <summary>The watch ID of stream-wide responses.</summary>
     public const long NoWatchId = -1;
 
-    /// <summary>The attempts at one revision for which memory lacks. They take several seconds.</summary>
-    private const int NoMemoryAttemptsMax = 10;
-
     private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
-    /// <summary>A large response takes its place in the <see cref="ProxyMemory"/>.</summary>
-    private static readonly GrpcMethod<WatchRequest, WatchResponse> Watch =
-        new(EtcdMethods.Watch.Path, EtcdMethods.Watch.Size, EtcdMethods.Watch.Write, EtcdMethods.Watch.Parse)
-        {
-            Adopt = static bytes => HeapLimit.WithLargeArrays(bytes, WatchResponse.Parser.ParseFrom),
-        };
-
-    private static readonly GrpcStatus NoMemory = new(
-        StatusCode.ResourceExhausted, "a revision is too large for the gRPC proxy; give it more memory");
+    private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> Watch =
+        RawMethod.Of(EtcdMethods.WatchService, "Watch");
 
     private readonly CancellationTokenSource _stop = new();
     private long _next = source.Next;
-    private DuplexCall<WatchRequest, WatchResponse>? _call;
+    private int _failures;
+    private DuplexCall<ReadOnlyMemory<byte>, byte[]>? _call;
     private ProxyWatcher _source = source;
 
     /// <summary>The watcher whose metadata is used for the next connection. Always one of the current receivers.</summary>
@@ -57,54 +49,44 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         if (Volatile.Read(ref _call) is { } call)
         {
             // A send failure also surfaces in the read loop.
-            _ = call.WriteAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() }).AsTask()
+            _ = call.WriteAsync(new WatchRequest { ProgressRequest = new() }.ToByteArray()).AsTask()
                 .ContinueWith(static sent => _ = sent.Exception, TaskScheduler.Default);
         }
     }
 
     private async Task RunAsync()
     {
-        // Counted apart, or the first lack of memory after a long outage would be the last.
-        var (failures, withoutMemory) = (0, 0);
         while (!_stop.IsCancellationRequested)
         {
-            var from = _next;
             try
             {
-                if (await ReceiveAsync(Source))
-                {
-                    return;
-                }
-
-                (failures, withoutMemory) = (0, 0);
+                await ReceiveAsync(Source);
+                return;
             }
-            catch (GrpcStatusException rejection) when (IsFinal(rejection.Status)
-                || (LacksMemory(rejection) && _next == from && withoutMemory >= NoMemoryAttemptsMax))
+            catch (GrpcStatusException rejection) when (IsFinal(rejection.Status))
             {
                 owner.Tell(new UpstreamRejected(this, rejection.Status));
                 return;
             }
             catch (GrpcStatusException failure)
             {
-                failures = _next == from ? failures + 1 : 0;
-                withoutMemory = _next == from && LacksMemory(failure) ? withoutMemory + 1 : 0;
-            }
-            catch (OutOfMemoryException)
-            {
-                owner.Tell(new UpstreamRejected(this, NoMemory));
-                return;
+                // Without memory, each attempt costs the member a read. Its store keeps the events meanwhile.
+                _failures += failure.Status.Code == StatusCode.ResourceExhausted ? 4 : 0;
             }
             catch (OperationCanceledException)
             {
                 return;
             }
+            catch (Exception failure)
+            {
+                owner.Tell(new UpstreamRejected(this, new(StatusCode.Internal, failure.Message)));
+                return;
+            }
 
             owner.Tell(new UpstreamLost(this));
-            await Retry.WaitUnlessStoppedAsync(time, _stop.Token, failures);
+            await Retry.WaitUnlessStoppedAsync(time, _stop.Token, _failures++);
         }
     }
-
-    private static bool LacksMemory(GrpcStatusException failure) => failure.Status.Message == Upstream.NoMemory;
 
     // A response that is too large would be so again, and the watch would stay silent.
     private static bool IsFinal(GrpcStatus status) => Refusals.IsLoginEnded(status)
@@ -113,12 +95,10 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         || status.Code is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument
             or StatusCode.FailedPrecondition or StatusCode.Unimplemented;
 
-    /// <summary>Returns true if the cluster cancelled the watch, or false if the stream broke after at least one response.</summary>
-    private async Task<bool> ReceiveAsync(ProxyWatcher from)
+    /// <summary>Returns when the cluster cancels the watch.</summary>
+    private async Task ReceiveAsync(ProxyWatcher from)
     {
-        var context = CallContext.Own(timeout: null, _stop.Token);
-        var channel = await upstream.PickAsync(context);
-        var hasReceived = false;
+        var channel = await upstream.PickAsync(CallContext.Own(timeout: null, _stop.Token));
         try
         {
             // A member reports no progress below an explicit start revision. While no response has shown the next revision, a watch
@@ -127,30 +107,26 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             {
                 await using var call = channel.Duplex(
                     Watch, cancellationToken: _stop.Token, metadata: from.Context.Metadata);
-                await call.WriteAsync(CreateRequest(from, start));
-                var response = await call.ReadAsync(_stop.Token);
-                hasReceived = true;
-                if (start == 0 && !response.Canceled && !MissesNothing(response))
+                var create = new WatchCreateRequest(from.Upstream) { StartRevision = start };
+                await call.WriteAsync(new WatchRequest { CreateRequest = create }.ToByteArray());
+                var first = await call.ReadAsync(_stop.Token);
+                if (start == 0 && !MissesNothing(WatchResponse.Parser.ParseFrom(first)))
                 {
                     continue;
                 }
 
                 Volatile.Write(ref _call, call);
-                await DeliverAsync(response);
-                while (!response.Canceled)
+                for (var goesOn = await DeliverAsync(first); goesOn;)
                 {
-                    response = await call.ReadAsync(_stop.Token);
-                    await DeliverAsync(response);
+                    goesOn = await DeliverAsync(await call.ReadAsync(_stop.Token));
                 }
 
-                return true;
+                return;
             }
         }
         catch (GrpcCallException failure)
         {
-            var status = failure.InnerException is OutOfMemoryException ? NoMemory : Upstream.StatusOf(failure);
-            var hasBroken = hasReceived && !IsFinal(status) && status.Message != Upstream.NoMemory;
-            return hasBroken ? false : throw status.ToException();
+            throw Upstream.StatusOf(failure).ToException();
         }
         finally
         {
@@ -158,36 +134,24 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         }
     }
 
-    // Always requests progress notifications, because they advance the resume revision.
-    private static WatchRequest CreateRequest(ProxyWatcher from, long start) => new()
-    {
-        CreateRequest = new WatchCreateRequest
-        {
-            Key = from.Keys.Key,
-            RangeEnd = from.Keys.End,
-            StartRevision = start,
-            PrevKv = from.WantsPrevKv,
-            ProgressNotify = true,
-        },
-    };
-
     /// <summary>A watch without a start revision delivers every event after the revision of its first response.</summary>
-    private bool MissesNothing(WatchResponse first) => first is { Created: true, Header.Revision: > 0 } && first.Header.Revision < _next;
+    private bool MissesNothing(WatchResponse first)
+        => first.Canceled || (first is { Created: true, Header.Revision: > 0 } && first.Header.Revision < _next);
 
-    private async Task DeliverAsync(WatchResponse response)
+    /// <returns>Whether the watch goes on.</returns>
+    private async Task<bool> DeliverAsync(byte[] encoded)
     {
-        var revision = response.Header?.Revision ?? 0;
+        var response = RelayedResponse.Parse(space.Out(encoded, WatchResponse.Descriptor), out var last);
+        var (head, revision) = (response.Head, response.Head.Header?.Revision ?? 0);
         seen.Add(revision);
-        space.Out(response.Events);
-        var isLive = response switch
-        {
-            { Events: [.., var last] } => last.Kv.ModRevision == revision,
-            { Created: true } => revision < _next,
-            _ => response is { Canceled: false, WatchId: not NoWatchId },
-        };
-        _next = WatchSession.NextAfter(response, _next);
+        var isLive = last > 0 ? last == revision
+            : head.Created ? revision < _next
+            : head is { Canceled: false, WatchId: not NoWatchId };
+        var next = last > 0 ? Math.Max(_next, last + 1) : WatchSession.NextAfter(head, _next);
         var handled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        owner.Tell(new UpstreamResponse(this, response, _next, isLive, handled));
+        owner.Tell(new UpstreamResponse(this, response, next, isLive, handled));
+        (_next, _failures) = (next, 0);
         await handled.Task.WaitAsync(_stop.Token);
+        return !head.Canceled;
     }
 }

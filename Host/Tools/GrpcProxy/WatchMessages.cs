@@ -1,5 +1,4 @@
 using ActorEtcd.Host.Client.Grpc;
-using ActorEtcd.Host.Protos.Etcdserverpb;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
@@ -18,7 +17,8 @@ internal sealed record AskProgress(ProxyWatcher Watcher, ProgressRound Round);
 /// <summary>A response from an upstream watch. The next one is not read until <paramref name="Handled"/> completes.</summary>
 /// <param name="Next">All events below this revision have been received.</param>
 /// <param name="IsLive">Whether the watch had caught up with the cluster as of this response.</param>
-internal sealed record UpstreamResponse(UpstreamWatch Watch, WatchResponse Response, long Next, bool IsLive, TaskCompletionSource Handled);
+internal sealed record UpstreamResponse(
+    UpstreamWatch Watch, RelayedResponse Response, long Next, bool IsLive, TaskCompletionSource Handled);
 
 /// <summary>An upstream watch lost its connection and is reconnecting.</summary>
 internal sealed record UpstreamLost(UpstreamWatch Watch);

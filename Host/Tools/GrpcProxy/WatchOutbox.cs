@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
@@ -17,12 +18,18 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
     private const long HighBytes = 4 << 20;
     private const long LowBytes = 1 << 20;
 
-    private readonly Channel<(WatchResponse Response, int Size)> _responses =
-        Channel.CreateUnbounded<(WatchResponse, int)>(new UnboundedChannelOptions { SingleReader = true });
+    /// <summary>What a queued response takes beside its events.</summary>
+    private const int HeadBytes = 128;
+
+    private readonly Channel<(RelayedResponse Response, long Size)> _responses =
+        Channel.CreateUnbounded<(RelayedResponse, long)>(new UnboundedChannelOptions { SingleReader = true });
 
     private readonly Lock _gate = new();
     private readonly HashSet<ProxyWatcher> _parked = [];
     private readonly BufferCharge _charge = new(account);
+
+    /// <summary>The memory of the newest events in the queue. Further watchers of the stream get them for nothing.</summary>
+    private byte[]? _newest;
     private long _heldBytes;
     private long _resumeAt;
     private bool _isComplete;
@@ -30,49 +37,44 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
     public UnreadResponses Responses { get; } = new();
 
     /// <summary>Enqueues events. If the outbox is full, pauses the watcher and returns false.</summary>
-    public bool TryPost(ProxyWatcher watcher, WatchResponse response)
+    public bool TryPost(ProxyWatcher watcher, RelayedResponse response)
     {
-        var size = response.CalculateSize();
+        MemoryMarshal.TryGetArray(response.Events, out var events);
         lock (_gate)
         {
-            var isFull = _heldBytes >= HighBytes;
-            if (isFull || _isComplete || (!_charge.TrySetSpare(_heldBytes + size) && _heldBytes > 0))
+            var size = HeadBytes + (events.Array == _newest ? 0 : events.Array!.LongLength);
+            var (held, isFull) = (_heldBytes + size, _heldBytes >= HighBytes && size > HeadBytes);
+            if (isFull || _isComplete || (!_charge.TrySetSpare(held) && _heldBytes > 0 && size > HeadBytes))
             {
                 _resumeAt = isFull ? LowBytes : 0;
                 _parked.Add(watcher);
                 return false;
             }
 
-            _heldBytes += size;
+            (_heldBytes, _newest) = (held, events.Array);
+            return _responses.Writer.TryWrite((response, size));
         }
-
-        _responses.Writer.TryWrite((response, size));
-        return true;
     }
 
-    /// <summary>Enqueues a response that must be delivered even if the outbox is full.</summary>
+    /// <summary>Enqueues a response without events, which is delivered even if the outbox is full.</summary>
     public void Post(WatchResponse response)
     {
-        if (response.Events.Count == 0)
-        {
-            Responses.Add();
-        }
-
-        _responses.Writer.TryWrite((response, 0));
+        Responses.Add();
+        _responses.Writer.TryWrite((new(response), 0));
     }
 
     public ValueTask<bool> WaitAsync(CancellationToken cancellation) => _responses.Reader.WaitToReadAsync(cancellation);
 
-    public bool TryRead(out WatchResponse response)
+    public bool TryRead(out RelayedResponse response)
     {
         if (!_responses.Reader.TryRead(out var next))
         {
-            response = null!;
+            response = default;
             return false;
         }
 
         response = next.Response;
-        if (response.Events.Count == 0)
+        if (response.Events.IsEmpty)
         {
             Responses.Remove();
         }
@@ -81,6 +83,7 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
         lock (_gate)
         {
             _heldBytes -= next.Size;
+            _newest = _heldBytes == 0 ? null : _newest;
             _charge.Set(Math.Min(_charge.Bytes, _heldBytes));
             if (_heldBytes <= _resumeAt && _parked.Count > 0)
             {

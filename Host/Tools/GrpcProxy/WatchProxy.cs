@@ -55,10 +55,13 @@ internal sealed class WatchProxy(Upstream upstream, KeyNamespace space, Revision
             {
                 while (outbox.TryRead(out var response))
                 {
-                    await call.RespondAsync(new WatchPieces(response));
-                    if (call.UnflushedBytes >= FlushBytes && !await call.FlushAsync())
+                    foreach (var fragment in response.Fragments())
                     {
-                        return;
+                        await call.RespondAsync(fragment);
+                        if (call.UnflushedBytes >= FlushBytes && !await call.FlushAsync())
+                        {
+                            return;
+                        }
                     }
                 }
 

@@ -1,6 +1,5 @@
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Protos.Etcdserverpb;
-using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Server.Api.Auth;
 using ActorEtcd.Host.Server.Api.Forwarding;
 using Akka.Actor;
@@ -23,8 +22,6 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// </summary>
 internal sealed class WatchRangeActor : UntypedActor
 {
-    private const int FragmentBytes = 1536 * 1024;
-
     private readonly Upstream _upstream;
     private readonly KeyNamespace _space;
     private readonly RevisionsSeen _seen;
@@ -153,17 +150,18 @@ internal sealed class WatchRangeActor : UntypedActor
     {
         if (_shared.TryGetValue(result.Watch, out var shared))
         {
-            _header = result.Response.Header ?? _header;
-            if (result.Response.Canceled)
+            var head = result.Response.Head;
+            _header = head.Header ?? _header;
+            if (head.Canceled)
             {
-                Cancel(shared, result.Response);
+                Cancel(shared, head);
             }
             else
             {
                 shared.Next = result.Next;
                 shared.IsLive |= result.IsLive;
                 FanOut(shared, result.Response);
-                ReportProgress(shared, result.Response);
+                ReportProgress(shared, head);
                 Merge(shared);
             }
         }
@@ -204,73 +202,39 @@ internal sealed class WatchRangeActor : UntypedActor
         }
     }
 
-    private void FanOut(SharedWatch shared, WatchResponse response)
+    private void FanOut(SharedWatch shared, RelayedResponse response)
     {
-        if (response.Events.Count > 0)
+        var head = response.Head;
+        if (!response.Events.IsEmpty)
         {
             _metrics.EventsCoalescing.Add(shared.Saved);
-            foreach (var watcher in shared.Receivers.ToArray())
+            foreach (var watcher in shared.Receivers.Where(one => one.Next < shared.Next).ToArray())
             {
-                Deliver(watcher, response);
+                Deliver(watcher, response.From(watcher.Next), shared.Next);
             }
         }
-        else if (response is { Created: false, WatchId: not UpstreamWatch.NoWatchId })
+        else if (head is { Created: false, WatchId: not UpstreamWatch.NoWatchId })
         {
-            foreach (var watcher in shared.Receivers.Where(one => one.WantsProgress(response.Header.Revision)))
+            foreach (var watcher in shared.Receivers.Where(one => one.WantsProgress(head.Header.Revision)))
             {
-                watcher.Outbox.Post(new WatchResponse { Header = response.Header, WatchId = watcher.Id });
+                watcher.Outbox.Post(new WatchResponse { Header = head.Header, WatchId = watcher.Id });
             }
         }
     }
 
-    private void Deliver(ProxyWatcher watcher, WatchResponse response)
+    private void Deliver(ProxyWatcher watcher, RelayedResponse wanted, long next)
     {
-        List<Event> wanted = [.. response.Events.Where(watcher.Wants)];
-        if (wanted.Count > 0 && !Post(watcher, response.Header, wanted))
+        var head = new WatchResponse { Header = wanted.Head.Header, WatchId = watcher.Id };
+        head.Fragment = watcher.TakesFragments;
+        if (wanted.Events.IsEmpty || watcher.Outbox.TryPost(watcher, wanted with { Head = head }))
         {
-            // The watcher rejoins once its outbox has drained. A compaction below its own event must not cancel it.
-            watcher.Next = wanted[0].Kv.ModRevision;
-            Withdraw(watcher);
+            watcher.Next = next;
             return;
         }
 
-        watcher.Next = Math.Max(watcher.Next, response.Events[^1].Kv.ModRevision + 1);
-    }
-
-    /// <summary>
-    /// Posts all of the events or none. If the client allows it, the response is fragmented at about the maximum request size.
-    /// </summary>
-    private static bool Post(ProxyWatcher watcher, ResponseHeader header, List<Event> events)
-    {
-        var whole = new WatchResponse { Header = header, WatchId = watcher.Id, Events = { events } };
-        if (!watcher.TakesFragments || whole.CalculateSize() <= FragmentBytes)
-        {
-            return watcher.Outbox.TryPost(watcher, whole);
-        }
-
-        var piece = new WatchResponse { Header = header, WatchId = watcher.Id };
-        var pieces = new List<WatchResponse> { piece };
-        var size = 0;
-        foreach (var watchEvent in events)
-        {
-            size += watchEvent.CalculateSize();
-            if (size > FragmentBytes && piece.Events.Count > 0)
-            {
-                piece.Fragment = true;
-                pieces.Add(piece = new WatchResponse { Header = header, WatchId = watcher.Id });
-                size = watchEvent.CalculateSize();
-            }
-
-            piece.Events.Add(watchEvent);
-        }
-
-        if (!watcher.Outbox.TryPost(watcher, pieces[0]))
-        {
-            return false;
-        }
-
-        pieces.Skip(1).ToList().ForEach(watcher.Outbox.Post);
-        return true;
+        // The watcher rejoins once its outbox has drained. A compaction below its own event must not cancel it.
+        watcher.Next = wanted.FirstRevision;
+        Withdraw(watcher);
     }
 
     private void Cancel(SharedWatch shared, WatchResponse response)

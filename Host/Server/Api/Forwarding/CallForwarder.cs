@@ -26,31 +26,36 @@ internal sealed class CallForwarder(Upstream upstream)
         return type switch
         {
             GrpcMethodType.Unary => call => UnaryAsync(call, method, route.Repetition == Repetition.Idempotent),
-            GrpcMethodType.ServerStream => call => ServerStreamAsync(call, method),
+            GrpcMethodType.ServerStream => call => ServerStreamAsync(call, method, call.Request.ToArray()),
             _ => call => PumpAsync(call, method),
         };
     }
 
-    private async ValueTask UnaryAsync(GrpcCall call, GrpcMethod<ReadOnlyMemory<byte>, byte[]> method, bool mayRepeat)
-        => await call.RespondEncodedAsync(
-            await upstream.UnaryAsync(method, call.Request.ToArray(), CallContext.Of(call), mayRepeat));
-
-    private async ValueTask ServerStreamAsync(GrpcCall call, GrpcMethod<ReadOnlyMemory<byte>, byte[]> method)
+    /// <param name="rewrite">Changes each response, which it may do in place.</param>
+    public async ValueTask ServerStreamAsync(
+        GrpcCall call,
+        GrpcMethod<ReadOnlyMemory<byte>, byte[]> method,
+        byte[] request,
+        Func<byte[], ReadOnlyMemory<byte>>? rewrite = null)
     {
         var context = CallContext.Of(call);
-        upstream.CheckSize((int)call.Request.Length);
+        upstream.CheckSize(request.Length);
         var channel = await upstream.PickAsync(context);
         try
         {
             await using var responses = channel.ServerStreaming(
-                method, call.Request.ToArray(), context.Remaining, context.Cancellation, context.Metadata);
-            await ReceiveAsync(call, responses);
+                method, request, context.Remaining, context.Cancellation, context.Metadata);
+            await ReceiveAsync(call, responses, rewrite);
         }
         catch (GrpcCallException failure)
         {
             throw Upstream.StatusOf(failure).ToException();
         }
     }
+
+    private async ValueTask UnaryAsync(GrpcCall call, GrpcMethod<ReadOnlyMemory<byte>, byte[]> method, bool mayRepeat)
+        => await call.RespondEncodedAsync(
+            await upstream.UnaryAsync(method, call.Request.ToArray(), CallContext.Of(call), mayRepeat));
 
     private async ValueTask PumpAsync(GrpcCall call, GrpcMethod<ReadOnlyMemory<byte>, byte[]> method)
     {
@@ -61,7 +66,7 @@ internal sealed class CallForwarder(Upstream upstream)
         var outcome = GrpcStatus.OK;
         try
         {
-            await ReceiveAsync(call, duplex);
+            await ReceiveAsync(call, duplex, rewrite: null);
         }
         catch (GrpcCallException failure)
         {
@@ -89,15 +94,16 @@ internal sealed class CallForwarder(Upstream upstream)
         }
     }
 
-    private static async Task ReceiveAsync(GrpcCall call, DuplexCall<ReadOnlyMemory<byte>, byte[]> duplex)
+    private static async Task ReceiveAsync(
+        GrpcCall call, DuplexCall<ReadOnlyMemory<byte>, byte[]> duplex, Func<byte[], ReadOnlyMemory<byte>>? rewrite)
     {
         while (await duplex.TryReadAsync(call.CancellationToken) is (true, var message))
         {
             call.Audit?.Response ??= message;
 
             // If the client stops reading, the member fills the window. With small messages that takes long.
-            call.Reserve(message.Length < BulkMessageBytes ? 0 : Upstream.StreamWindowBytes);
-            await call.RespondEncodedAsync(message);
+            call.Reserve(message.Length < BulkMessageBytes ? 0 : 2 * Upstream.StreamWindowBytes);
+            await call.RespondEncodedAsync(rewrite?.Invoke(message) ?? message);
             if (!await call.FlushAsync())
             {
                 return;

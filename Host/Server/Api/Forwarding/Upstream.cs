@@ -14,7 +14,8 @@ internal sealed class Upstream : IAsyncDisposable
     /// <summary>A read with this refusal is repeated. A write has taken effect.</summary>
     public const string NoMemory = "the gRPC proxy has no memory left for the response; give it more";
 
-    public const int StreamWindowBytes = 1 << 20;
+    /// <summary>What a call can receive unasked. A larger message waits at the member until it has its memory.</summary>
+    public const int StreamWindowBytes = 64 << 10;
 
     private static readonly TimeSpan ReachWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(25);
@@ -22,14 +23,14 @@ internal sealed class Upstream : IAsyncDisposable
     private static readonly TimeSpan SuspectFor = TimeSpan.FromSeconds(3);
 
     private readonly UpstreamOptions _options;
-    private readonly Func<int, byte[]> _newResponse;
+    private readonly ResponseMemory _memory;
     private ImmutableArray<UpstreamEndpoint> _endpoints;
     private uint _turn;
 
-    public Upstream(UpstreamOptions options, Func<int, byte[]>? newResponse = null)
+    public Upstream(UpstreamOptions options, ResponseMemory? memory = null)
     {
         _options = options;
-        _newResponse = newResponse ?? HeapLimit.NewBytes;
+        _memory = memory ?? ResponseMemory.Unbounded;
         _endpoints = [.. options.Endpoints.Select(EndpointOf)];
         Wake();
     }
@@ -125,7 +126,7 @@ internal sealed class Upstream : IAsyncDisposable
             ConnectTimeout = ReachWithin,
             StreamWindowBytes = StreamWindowBytes,
             ResponseBytesMax = _options.ReceiveBytesMax,
-            NewResponse = _newResponse,
+            Memory = _memory,
             KeepAliveTime = _options.DialKeepAliveTime > TimeSpan.Zero ? _options.DialKeepAliveTime : Timeout.InfiniteTimeSpan,
             KeepAliveTimeout = _options.DialKeepAliveTimeout,
             KeepAliveWithoutCalls = _options.PermitWithoutStream,

@@ -115,7 +115,7 @@ internal sealed partial class GrpcCall
         int wholeBytesMax = _deflate ? PieceBytes : WholeBytesMax;
         if (size is > SmallPieceBytes and <= int.MaxValue && (size > wholeBytesMax || !HasRoom(size)))
         {
-            return _deflate ? DeflatePiecesAsync(payload) : WritePiecesAsync(payload.Pieces(), size);
+            return _deflate ? DeflatePiecesAsync(payload, size) : WritePiecesAsync(payload.Pieces(), size);
         }
 
         Respond(payload);
@@ -153,7 +153,7 @@ internal sealed partial class GrpcCall
     public bool TryReserve(long bytes) => _resultCharge.TrySet(bytes);
 
     /// <summary>Writes a message that is encoded already. A large one is not copied, but paced by the client.</summary>
-    public ValueTask RespondEncodedAsync(byte[] message) => RespondAsync(new EncodedMessage(message));
+    public ValueTask RespondEncodedAsync(ReadOnlyMemory<byte> message) => RespondAsync(new EncodedMessage(message));
 
     /// <summary>Writes a message that is encoded already, without flushing.</summary>
     public void RespondEncoded(ReadOnlySpan<byte> message)
@@ -281,15 +281,17 @@ internal sealed partial class GrpcCall
         CountSent(size);
     }
 
-    private async ValueTask DeflatePiecesAsync<TPayload>(TPayload payload)
+    private async ValueTask DeflatePiecesAsync<TPayload>(TPayload payload, long size)
         where TPayload : struct, IGrpcPieces
     {
         // The compressor's state is native memory that lives as long as the client takes to read.
+        // Each message says whether it is compressed, so one that finds no room for that is sent as it is.
         var state = new BufferCharge(Account);
-        state.Set(CompressorBytes);
         try
         {
-            await DeflateTwiceAsync(payload);
+            await (state.TrySetSpare(CompressorBytes)
+                ? DeflateTwiceAsync(payload)
+                : WritePiecesAsync(payload.Pieces(), size));
         }
         finally
         {

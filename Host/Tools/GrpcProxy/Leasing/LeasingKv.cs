@@ -20,7 +20,7 @@ internal sealed class LeasingKv(
 
     private ResponseHeader _header = new();
 
-    public async Task<byte[]> RangeAsync(RangeRequest request, CallContext context)
+    public async Task<ReadOnlyMemory<byte>> RangeAsync(RangeRequest request, CallContext context)
     {
         if (!OwnedResponse.IsPlain(request) || !IsAnonymous(context) || leasingKeys.All.Contains(request.Key))
         {
@@ -42,21 +42,21 @@ internal sealed class LeasingKv(
             : await kv.RangeAsync(request, context);
     }
 
-    public async Task<byte[]> PutAsync(PutRequest request, CallContext context)
+    public async Task<ReadOnlyMemory<byte>> PutAsync(PutRequest request, CallContext context)
     {
         var response = await WriteAsync(
             new RequestOp { RequestPut = request }, [new KeyInterval(request.Key, ByteString.Empty)], context);
         return new PutResponse(response.Responses[0].ResponsePut) { Header = response.Header }.ToByteArray();
     }
 
-    public async Task<byte[]> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
+    public async Task<ReadOnlyMemory<byte>> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
     {
         var response = await WriteAsync(
             new RequestOp { RequestDeleteRange = request }, [new KeyInterval(request.Key, request.RangeEnd)], context);
         return new DeleteRangeResponse(response.Responses[0].ResponseDeleteRange) { Header = response.Header }.ToByteArray();
     }
 
-    public async Task<byte[]> TxnAsync(TxnRequest request, CallContext context)
+    public async Task<ReadOnlyMemory<byte>> TxnAsync(TxnRequest request, CallContext context)
     {
         if (IsAnonymous(context))
         {
@@ -100,13 +100,14 @@ internal sealed class LeasingKv(
 
     private ResponseHeader HeaderAt(long revision) => new(Volatile.Read(ref _header)) { Revision = revision };
 
-    private async Task<byte[]> AcquireAsync(Acquisition acquisition, RangeRequest request, CallContext context)
+    private async Task<ReadOnlyMemory<byte>> AcquireAsync(
+        Acquisition acquisition, RangeRequest request, CallContext context)
     {
         TxnResponse response;
         try
         {
-            response = TxnResponse.Parser.ParseFrom(await kv.TxnAsync(
-                LeasingTxn.Acquire(request, leasingKeys.In(request.Key), acquisition.Lease), context, mayRepeat: true));
+            var acquire = LeasingTxn.Acquire(request, leasingKeys.In(request.Key), acquisition.Lease);
+            response = TxnResponse.Parser.ParseFrom((await kv.TxnAsync(acquire, context, mayRepeat: true)).Span);
         }
         catch (GrpcStatusException)
         {
@@ -195,7 +196,8 @@ internal sealed class LeasingKv(
         TxnResponse response;
         try
         {
-            response = TxnResponse.Parser.ParseFrom(await kv.TxnAsync(attempt.Request, context, mayRepeat: false));
+            var encoded = await kv.TxnAsync(attempt.Request, context, mayRepeat: false);
+            response = TxnResponse.Parser.ParseFrom(encoded.Span);
         }
         catch (GrpcStatusException rejection) when (IsRefusal(rejection.Status.Code))
         {

@@ -214,7 +214,6 @@ internal sealed class LeasingSession : IAsyncDisposable
                 Suspend();
             }
 
-            _space.Out(response.Events);
             Take(response.Events);
             return Task.CompletedTask;
         }
@@ -224,7 +223,7 @@ internal sealed class LeasingSession : IAsyncDisposable
     {
         foreach (var watchEvent in events)
         {
-            var key = _leasingKeys.Out(watchEvent.Kv.Key);
+            var key = _leasingKeys.Out(_space.Out(watchEvent.Kv.Key));
             var isGone = watchEvent.Type == Event.Types.EventType.Delete;
             if (isGone)
             {

@@ -64,7 +64,8 @@ internal sealed class OwnershipTransfer(ClusterKv kv, LeasingTable table, KeyNam
 
     private async Task<bool> IsThereAsync(KeyValue leasing, CallContext context)
     {
-        var response = RangeResponse.Parser.ParseFrom(await kv.RangeAsync(new RangeRequest { Key = leasing.Key, KeysOnly = true }, context));
+        var encoded = await kv.RangeAsync(new RangeRequest { Key = leasing.Key, KeysOnly = true }, context);
+        var response = RangeResponse.Parser.ParseFrom(encoded.Span);
         return response.Kvs.Count > 0 && response.Kvs[0].CreateRevision == leasing.CreateRevision;
     }
 }

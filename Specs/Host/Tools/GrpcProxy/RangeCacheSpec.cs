@@ -75,7 +75,7 @@ public sealed class RangeCacheSpec
     {
         _cache.Add(Text("r"), Keys("k", ""), revision: 5, Response, _cache.Begin());
         _cache.Invalidate(Keys("k", ""));
-        Assert.Same(Response, _cache.Find(Text("r")));
+        Assert.Equal(Response, _cache.Find(Text("r")));
         Assert.False(_cache.IsCompacted(5));
         _cache.Compact(6);
         Assert.True(_cache.IsCompacted(5));

@@ -5,6 +5,7 @@ using System.IO.Pipelines;
 using ActorEtcd.Host.Server.Api.Gateway;
 using ActorEtcd.Host.Server.Api.Grpc;
 using ActorEtcd.Host.Server.Api.Grpc.Wire;
+using ActorEtcd.Host.Server.Net.Budgets;
 using ActorEtcd.Messages;
 using ActorEtcd.Specs.Host.Server.Api.Grpc;
 using ActorEtcd.Specs.Host.Support;
@@ -194,6 +195,25 @@ public sealed class LargeResponseSpec
         await gzip.CopyToAsync(inflated);
         Assert.Equal(1, flag);
         Assert.True(whole.AsSpan().SequenceEqual(inflated.ToArray()), $"{inflated.Length} bytes, {whole.Length} expected");
+    }
+
+    [Fact]
+    public async Task Response_without_room_for_a_compressor_is_sent_as_it_is()
+    {
+        byte[] message = new byte[400_000];
+        var budgets = new ClientBudgets(new(9, 9, 9, 300_000), new(), NullLogger.Instance, TimeProvider.System);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(
+            table => table.Add(
+                "etcdserverpb.KV", "Range", GrpcMethodType.Unary, call => call.RespondEncodedAsync(message)),
+            options => options with { Budgets = budgets });
+        using var client = new GrpcTestClient(server.EndPoint);
+
+        GrpcReply reply = await client.CallAsync(
+            "/etcdserverpb.KV/Range", GrpcTestClient.Frame([]), headers: ("grpc-encoding", "gzip"));
+
+        (byte flag, byte[] bytes) = Assert.Single(reply.Frames);
+        Assert.Equal(0, flag);
+        Assert.Equal(message, bytes);
     }
 
     [Fact]
