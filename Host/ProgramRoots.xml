@@ -33,6 +33,5 @@
   </assembly>
   <assembly fullname="ActorEtcd.Tools">
     <type fullname="ActorEtcd.Host.Tools.GrpcProxy.ProxyWatchHubActor" />
-    <type fullname="ActorEtcd.Host.Tools.GrpcProxy.WatchRangeActor" />
   </assembly>
 </linker>

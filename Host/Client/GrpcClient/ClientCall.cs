@@ -16,7 +16,7 @@ internal abstract class ClientCall : IHeaderReceiver
     private const int MessageHeaderSize = 5;
     private const string CutOff = "the stream ended without a status";
 
-    /// <summary>The memory that was granted for the next message. Unlike the other fields, any thread sets it.</summary>
+    /// <summary>The memory for the next message. Unlike the other fields, any thread sets it.</summary>
     private volatile byte[]? _granted;
     private bool _hasAsked;
     private byte[]? _adopted;
@@ -69,7 +69,7 @@ internal abstract class ClientCall : IHeaderReceiver
     /// <summary>The stream gets no credit meanwhile, so the message that waits for memory cannot be complete.</summary>
     public bool AwaitsMemory => _hasAsked && _granted is null;
 
-    /// <summary>False when something may still refer to the object after it has completed, such as a deadline.</summary>
+    /// <summary>False when something, such as a deadline, may still refer to the object after its end.</summary>
     public bool Reusable { get; set; } = true;
 
     public void OnHeader(HeaderField field)

@@ -1,7 +1,7 @@
 namespace ActorEtcd.Host.Client.GrpcClient;
 
 /// <summary>
-/// Gives the responses of methods that adopt them an array each. A <see cref="GrpcCallException"/> fails only that call.
+/// Gives each adopted response an array. A <see cref="GrpcCallException"/> fails only that call.
 /// </summary>
 internal class ResponseMemory
 {

@@ -69,7 +69,7 @@ internal sealed class KeyNamespace(string prefix)
         return request;
     }
 
-    /// <summary>Strips the keys of all pairs in an encoded response. It does so in place, which takes no memory.</summary>
+    /// <summary>Strips the keys of all pairs in an encoded response, in place.</summary>
     public ReadOnlyMemory<byte> Out(byte[] response, MessageDescriptor type)
         => IsWhole ? response : Strip(response, type);
 

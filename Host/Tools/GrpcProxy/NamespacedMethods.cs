@@ -34,9 +34,13 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space, N
         Unary(table, Election, "Campaign", CampaignRequest.Parser, CampaignResponse.Parser, request => request.Name = space.In(request.Name), response => Out(response.Leader), static request => request.Lease);
         Unary(table, Election, "Proclaim", ProclaimRequest.Parser, ProclaimResponse.Parser, request => In(request.Leader), static _ => { }, static request => request.Leader?.Lease ?? 0);
         Unary(table, Election, "Resign", ResignRequest.Parser, ResignResponse.Parser, request => In(request.Leader), static _ => { });
-        Unary(table, Election, "Leader", LeaderRequest.Parser, LeaderResponse.Parser, request => request.Name = space.In(request.Name), response => response.Kv?.Key = space.Out(response.Kv.Key), mayRepeat: true);
-        Stream(table, Election, "Observe", LeaderRequest.Parser, LeaderResponse.Descriptor, request => request.Name = space.In(request.Name));
-        Stream(table, EtcdMethods.Kv, "RangeStream", RangeRequest.Parser, RangeStreamResponse.Descriptor, request => space.In(request));
+        Unary(
+            table, Election, "Leader", LeaderRequest.Parser, LeaderResponse.Parser, In,
+            response => response.Kv?.Key = space.Out(response.Kv.Key), mayRepeat: true);
+        Stream(table, Election, "Observe", LeaderRequest.Parser, LeaderResponse.Descriptor, In);
+        Stream(
+            table, EtcdMethods.Kv, "RangeStream", RangeRequest.Parser, RangeStreamResponse.Descriptor,
+            request => space.In(request));
     }
 
     private static GrpcStatusException Refusal(string what)
@@ -50,6 +54,8 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space, N
             throw Refusal("changing an alarm");
         }
     }
+
+    private void In(LeaderRequest request) => request.Name = space.In(request.Name);
 
     private void In(LeaderKey? leader)
     {
@@ -106,7 +112,7 @@ internal sealed class NamespacedMethods(Upstream upstream, KeyNamespace space, N
         table.ServerStream(Rpcs.Of(service, name), space.ParserOf(requests), (request, call) =>
         {
             takeIn(request);
-            return forwarder.ServerStreamAsync(call, method, request.ToByteArray(), reply => space.Out(reply, responses));
+            return forwarder.ServerStreamAsync(call, method, request.ToByteArray(), one => space.Out(one, responses));
         });
     }
 }

@@ -8,8 +8,6 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// </summary>
 internal sealed class ProgressRound(IEnumerable<ProxyWatcher> watchers, long atLeast, WatchOutbox outbox)
 {
-    private const long NoWatchId = -1;
-
     private readonly Lock _gate = new();
     private readonly HashSet<ProxyWatcher> _missing = [.. watchers];
     private long _least = long.MaxValue;
@@ -32,7 +30,7 @@ internal sealed class ProgressRound(IEnumerable<ProxyWatcher> watchers, long atL
             _highestStart = Math.Max(_highestStart, watcher.RequestedStart);
             if (_missing.Count == 0 && _least >= _highestStart)
             {
-                outbox.Post(new WatchResponse { Header = new ResponseHeader(header) { Revision = _least }, WatchId = NoWatchId });
+                outbox.Post(new() { Header = new(header) { Revision = _least }, WatchId = UpstreamWatch.NoWatchId });
             }
         }
     }

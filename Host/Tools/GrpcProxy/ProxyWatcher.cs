@@ -5,7 +5,7 @@ using static ActorEtcd.Host.Protos.Etcdserverpb.WatchCreateRequest.Types;
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
-/// One client watch. Only its range actor moves its cursor. Invariant: every matching event below <see cref="Next"/> has been posted to
+/// One client watch. Only the hub moves its cursor. Invariant: every matching event below <see cref="Next"/> has been posted to
 /// the outbox, and none at or above it.
 /// </summary>
 internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest request, CallContext context, WatchOutbox outbox)
@@ -35,6 +35,8 @@ internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest
         ProgressNotify = true,
     };
 
+    public Sharing Sharing => new(Upstream, context.Identity, context.RequiresLeader);
+
     public bool TakesFragments { get; } = request.Fragment;
 
     /// <summary>The client's call context, used when an upstream watch is opened on its behalf.</summary>
@@ -45,9 +47,9 @@ internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest
     /// <summary>The cursor: the first revision not yet sent.</summary>
     public required long Next { get; set; }
 
-    /// <summary>Whether the client or the cluster has cancelled the watch.</summary>
-    public bool IsCancelled { get; set; }
-
     /// <summary>A shared upstream watch may be behind this one, whose client would then resume too early.</summary>
     public bool WantsProgress(long revision) => _wantsProgress && revision >= RequestedStart && revision >= Next - 1;
 }
+
+/// <param name="RequiresLeader">Only such an upstream watch leaves an isolated member.</param>
+internal readonly record struct Sharing(WatchCreateRequest Request, string Identity, bool RequiresLeader);

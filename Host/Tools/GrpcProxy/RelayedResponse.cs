@@ -7,7 +7,7 @@ using WatchResponse = ActorEtcd.Host.Protos.Etcdserverpb.WatchResponse;
 
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
-/// <summary>A watch response whose events stay as the member has encoded them. All its watchers share these bytes.</summary>
+/// <summary>A watch response whose events stay as the member has encoded them, for all its watchers.</summary>
 /// <param name="Head">The other fields, which are encoded before the events.</param>
 internal readonly record struct RelayedResponse(WatchResponse Head, ReadOnlyMemory<byte> Events = default) : IGrpcPieces
 {

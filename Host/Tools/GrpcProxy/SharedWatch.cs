@@ -1,11 +1,14 @@
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
-/// <summary>An upstream watch and the client watches that share it. Accessed only by their range actor.</summary>
-internal sealed class SharedWatch(UpstreamWatch upstream, long next)
+/// <summary>An upstream watch and the client watches that share it. Accessed only by the hub.</summary>
+internal sealed class SharedWatch(UpstreamWatch upstream, long next, List<SharedWatch> alike)
 {
     private static readonly Comparer<ProxyWatcher> ByArrival = Comparer<ProxyWatcher>.Create(static (a, b) => a.Serial.CompareTo(b.Serial));
 
     public UpstreamWatch Upstream => upstream;
+
+    /// <summary>The open upstream watches with the same request and credentials.</summary>
+    public List<SharedWatch> Alike => alike;
 
     /// <summary>Sorted, because finding the first element of a hash set takes longer with each one that is removed.</summary>
     public SortedSet<ProxyWatcher> Receivers { get; } = new(ByArrival);

@@ -12,7 +12,7 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// A watch on the cluster, shared by any number of client watches. After a connection loss it resumes on another endpoint from the next
-/// undelivered revision. Responses go to the range actor one at a time, which applies backpressure to the cluster.
+/// undelivered revision. Responses go to the hub one at a time, which applies backpressure to the cluster.
 /// </summary>
 #pragma warning disable CA1001 // A CancellationTokenSource without a timer needs no disposal.
 internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef owner, ProxyWatcher source, TimeProvider time)

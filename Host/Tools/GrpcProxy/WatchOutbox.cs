@@ -8,7 +8,7 @@ using ActorEtcd.Host.Server.Net.Budgets;
 namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
-/// The queue between the range actors and one client's watch stream, bounded by event bytes. A watcher that finds it full is paused
+/// The queue between the hub and one client's watch stream, bounded by event bytes. A watcher that finds it full is paused
 /// until the queue drains to its low-water mark, then resumes from its cursor.
 /// </summary>
 /// <param name="rejoin">Called for each paused watcher once the queue has drained.</param>

@@ -13,8 +13,6 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 internal sealed class WatchStream(
     Upstream upstream, KeyNamespace space, RevisionsSeen seen, IActorRef hub, CallContext context, WatchOutbox outbox, ClientAccount? account)
 {
-    private const long NoWatchId = -1;
-
     private readonly Dictionary<long, ProxyWatcher> _watchers = [];
     private long _nextId;
 
@@ -153,7 +151,7 @@ internal sealed class WatchStream(
     private void Refuse(string reason) => outbox.Post(new WatchResponse
     {
         Header = new ResponseHeader { Revision = seen.Newest },
-        WatchId = NoWatchId,
+        WatchId = UpstreamWatch.NoWatchId,
         Created = true,
         Canceled = true,
         CancelReason = reason,

@@ -14,7 +14,7 @@ internal sealed class Upstream : IAsyncDisposable
     /// <summary>A read with this refusal is repeated. A write has taken effect.</summary>
     public const string NoMemory = "the gRPC proxy has no memory left for the response; give it more";
 
-    /// <summary>What a call can receive unasked. A larger message waits at the member until it has its memory.</summary>
+    /// <summary>What a call can receive unasked. A larger message waits at the member for its memory.</summary>
     public const int StreamWindowBytes = 64 << 10;
 
     private static readonly TimeSpan ReachWithin = TimeSpan.FromSeconds(5);

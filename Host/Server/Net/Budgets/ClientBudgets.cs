@@ -50,7 +50,7 @@ internal sealed class ClientBudgets
     /// <summary>Called each second for a client that <see cref="ClientLink.IsSilent"/>.</summary>
     public Action<IPEndPoint>? OnSilent { get; init; }
 
-    /// <summary>Whether memory that is not charged here is scarce, and held for clients that may have stalled.</summary>
+    /// <summary>Whether memory is scarce that is held for clients, but not charged here.</summary>
     public Func<bool>? IsHeapScarce { get; init; }
 
     /// <summary>Opens an account for a new connection; null if the connection is refused.</summary>
@@ -122,7 +122,8 @@ internal sealed class ClientBudgets
             accounts = [.. _accounts];
         }
 
-        bool isUnderPressure = Used[ClientResource.BufferedBytes] > BufferedBytesMax / 2 || IsHeapScarce?.Invoke() == true;
+        bool isUnderPressure = Used[ClientResource.BufferedBytes] > BufferedBytesMax / 2
+            || IsHeapScarce?.Invoke() == true;
         var deadlines = isUnderPressure ? ClientDeadlines.UnderPressure : ClientDeadlines.Normal;
         long excess = accounts.Length - (Limits.Connections * 3 / 4);
         foreach (ClientAccount account in accounts)

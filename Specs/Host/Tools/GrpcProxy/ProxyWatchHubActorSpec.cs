@@ -1,56 +1,65 @@
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Server.Api.Forwarding;
 using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Specs.Host.Server.Api.Grpc;
+using ActorEtcd.Specs.Host.Support;
 using ActorEtcd.Specs.Support;
 using Akka.Actor;
 using Google.Protobuf;
 using Xunit;
+using static ActorEtcd.Host.Protos.Etcdserverpb.WatchCreateRequest.Types;
 
 namespace ActorEtcd.Specs.Host.Tools.GrpcProxy;
 
 public sealed class ProxyWatchHubActorSpec : LongTimeoutTestKit
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Watch_whose_range_actor_or_hub_fails_before_it_has_joined_fails(bool isInHub)
+    [Fact]
+    public async Task Failure_of_the_hub_fails_the_streams_of_its_watchers()
     {
-        Func<Props> range = () => isInHub ? throw new InsufficientMemoryException() : Props.Create<Failing>();
-        var hub = Sys.ActorOf(ProxyWatchHubActor.Props(range));
-        var outbox = new WatchOutbox(static _ => { });
-        var keys = new KeyInterval(ByteString.CopyFromUtf8("k"), ByteString.Empty);
-        var context = CallContext.Own(timeout: null, CancellationToken.None);
+        await using var member = await GrpcTestServer.StartAsync(static methods => methods.BidiStream(
+            EtcdMethods.WatchService,
+            "Watch",
+            WatchRequest.Parser,
+            static (_, call) => new(Task.Delay(Timeout.Infinite, call.CancellationToken))));
+        await using var upstream = new Upstream(new() { Endpoints = [ClientEndpoint.Parse($"{member.EndPoint}")] });
+        var (space, seen, metrics) = (new KeyNamespace(""), new RevisionsSeen(), new ProxyMetrics(new()));
+        var hub = Sys.ActorOf(Props.Create(() => new ProxyWatchHubActor(upstream, space, seen, metrics)));
+        var (watcher, bystander) = (WatcherOf(new()), WatcherOf(new()));
+        hub.Tell(new JoinWatch(watcher));
+        hub.Tell(new JoinWatch(bystander));
 
-        hub.Tell(new JoinWatch(new ProxyWatcher(0, keys, new(), context, outbox) { Next = 1 }));
+        // The hub throws at a watcher that has joined already.
+        hub.Tell(new JoinWatch(watcher));
 
-        await Assert.ThrowsAsync<GrpcStatusException>(
-            () => outbox.WaitAsync(CancellationToken.None).AsTask().WaitAsync(RemainingOrDefault));
+        await Assert.AllAsync([watcher, bystander], one => Assert.ThrowsAsync<GrpcStatusException>(
+            () => one.Outbox.WaitAsync(CancellationToken.None).AsTask().WaitAsync(RemainingOrDefault)));
     }
 
     [Fact]
-    public void Watch_that_requires_a_leader_shares_nothing_with_a_plain_one()
+    public void Watches_are_shared_only_if_the_cluster_would_send_them_the_same()
     {
-        var hub = Sys.ActorOf(ProxyWatchHubActor.Props(() => Props.Create(() => new Reporting(TestActor))));
+        var (noPut, noDelete) = (FilterType.Noput, FilterType.Nodelete);
+        ProxyWatcher[] distinct =
+        [
+            WatcherOf(new()),
+            WatcherOf(new(), requiresLeader: true),
+            WatcherOf(new() { PrevKv = true }),
+            WatcherOf(new() { Filters = { noPut } }),
+            WatcherOf(new() { Filters = { noDelete } }),
+        ];
+
+        Assert.Distinct(distinct.Select(static watcher => watcher.Sharing));
+        Assert.Equal(distinct[0].Sharing, WatcherOf(new() { Fragment = true, StartRevision = 5, WatchId = 3 }).Sharing);
+        Assert.Equal(distinct[3].Sharing, WatcherOf(new() { Filters = { noPut, noPut } }).Sharing);
+    }
+
+    private static ProxyWatcher WatcherOf(WatchCreateRequest request, bool requiresLeader = false)
+    {
         var keys = new KeyInterval(ByteString.CopyFromUtf8("k"), ByteString.Empty);
-
-        Assert.Equal(RangeActorOf(requiresLeader: false), RangeActorOf(requiresLeader: false));
-        Assert.NotEqual(RangeActorOf(requiresLeader: false), RangeActorOf(requiresLeader: true));
-
-        IActorRef RangeActorOf(bool requiresLeader)
-        {
-            var context = CallContext.Own(timeout: null, CancellationToken.None, requiresLeader);
-            hub.Tell(new JoinWatch(new ProxyWatcher(0, keys, new(), context, new(static _ => { })) { Next = 1 }));
-            return ExpectMsg<IActorRef>();
-        }
-    }
-
-    private sealed class Reporting(IActorRef to) : UntypedActor
-    {
-        protected override void OnReceive(object message) => to.Tell(Self);
-    }
-
-    private sealed class Failing : UntypedActor
-    {
-        protected override void OnReceive(object message) => throw new InsufficientMemoryException();
+        var context = CallContext.Own(timeout: null, CancellationToken.None, requiresLeader);
+        return new(0, keys, request, context, new(static _ => { })) { Next = 1 };
     }
 }
