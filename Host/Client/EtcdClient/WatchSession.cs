@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
@@ -16,11 +17,24 @@ namespace ActorEtcd.Host.Client.EtcdClient;
 internal sealed class WatchSession : IDisposable
 {
     private readonly SemaphoreSlim _writing = new(1);
-    private ImmutableList<Watch> _watches = [];
+    private readonly ConcurrentQueue<Watch> _unconfirmed = [];
+
+    /// <summary>The watches of the current stream by their ids. Only the reader uses it.</summary>
+    private readonly Dictionary<long, Watch> _confirmed = [];
+    private volatile ImmutableList<Watch> _watches = [];
     private DuplexCall<WatchRequest, WatchResponse>? _call;
-    private Watch? _unconfirmed;
+
+    /// <summary>How many of the watches have had their turn on the current stream.</summary>
+    private int _requested;
+    private int _ended;
     private int _progressRequests;
     private Task? _running;
+
+    /// <summary>More than one may mix the watches up, so they must then share a handler and never resume.</summary>
+    public int UnconfirmedMax { get; init; } = 1;
+
+    /// <summary>Called whenever the server has confirmed or refused a watch.</summary>
+    public Action? Confirmed { get; init; }
 
     /// <summary>Whether the response is a progress notification.</summary>
     public static bool IsProgress(WatchResponse response)
@@ -106,8 +120,12 @@ internal sealed class WatchSession : IDisposable
         IReadOnlyList<KeyValuePair<string, string>>? metadata = null,
         Predicate<string>? needsNewToken = null)
     {
-        var call = channel.Duplex(EtcdMethods.Watch, cancellationToken: cancel, metadata: metadata);
+        cancel.ThrowIfCancellationRequested();
+        var call = channel.Duplex(EtcdMethods.Watch, null, CancellationToken.None, metadata);
         await using var closing = call.ConfigureAwait(false);
+
+        // Each wait for a lock ends its watch by cancellation, for which an exception would be too costly.
+        using var stopping = cancel.UnsafeRegister(_ => call.End(), state: null);
         try
         {
             await ChangeAsync(() => Begin(call)).ConfigureAwait(false);
@@ -126,7 +144,7 @@ internal sealed class WatchSession : IDisposable
         try
         {
             change();
-            while (_call is { } call && _unconfirmed is null && TakeRequest() is { } request)
+            while (_call is { } call && _unconfirmed.Count < UnconfirmedMax && TakeRequest() is { } request)
             {
                 await call.WriteAsync(request).ConfigureAwait(false);
             }
@@ -143,10 +161,13 @@ internal sealed class WatchSession : IDisposable
 
     private WatchRequest? TakeRequest()
     {
-        if (_watches.Find(static watch => watch is { IsOver: false, Id: null }) is { } next)
+        while (_requested < _watches.Count)
         {
-            _unconfirmed = next;
-            return new WatchRequest { CreateRequest = next.Request() };
+            if (_watches[_requested++] is { IsOver: false } next)
+            {
+                _unconfirmed.Enqueue(next);
+                return new WatchRequest { CreateRequest = next.Request() };
+            }
         }
 
         if (_progressRequests == 0)
@@ -161,42 +182,63 @@ internal sealed class WatchSession : IDisposable
     private void Begin(DuplexCall<WatchRequest, WatchResponse> call)
     {
         _watches.ForEach(static watch => watch.Id = null);
-        (_call, _unconfirmed) = (call, null);
+        _unconfirmed.Clear();
+        _confirmed.Clear();
+        (_call, _requested) = (call, 0);
     }
 
     private async Task ReadAsync(
         DuplexCall<WatchRequest, WatchResponse> call, Predicate<string>? needsNewToken, CancellationToken cancel)
     {
-        while (_watches.Any(static watch => !watch.IsOver))
+        while (_ended < _watches.Count)
         {
-            // Each lock ends its watches by cancellation. An exception would be thrown again by every caller.
-            var reading = call.ReadAsync(cancel).AsTask();
-            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var (isOpen, response) = await call.TryReadAsync(CancellationToken.None).ConfigureAwait(false);
             if (cancel.IsCancellationRequested)
             {
                 return;
             }
 
-            var response = await reading.ConfigureAwait(false);
+            if (!isOpen)
+            {
+                throw new GrpcCallException(StatusCode.Unknown, "the server closed the stream");
+            }
+
             if (response.Canceled && needsNewToken?.Invoke(response.CancelReason) == true)
             {
                 // The token belongs to the stream, so all watches resume on a new one.
                 throw new GrpcCallException(StatusCode.Unauthenticated, response.CancelReason);
             }
 
-            if (response.Created && _unconfirmed is { } confirmed)
+            if (response.Created && _unconfirmed.TryPeek(out var created))
             {
-                confirmed.Id = response.WatchId;
-                await confirmed.HandleAsync(response).ConfigureAwait(false);
-                await ChangeAsync(() => _unconfirmed = null).ConfigureAwait(false);
-                continue;
+                (created.Id, _confirmed[response.WatchId]) = (response.WatchId, created);
+                await DeliverAsync(created, response).ConfigureAwait(false);
+                await ChangeAsync(() => _unconfirmed.TryDequeue(out _)).ConfigureAwait(false);
+                Confirmed?.Invoke();
             }
-
-            foreach (var watch in _watches.Where(watch => watch.IsMeantBy(response)))
+            else if (response.WatchId < 0)
             {
-                await watch.HandleAsync(response).ConfigureAwait(false);
+                await DeliverToAllAsync(response).ConfigureAwait(false);
+            }
+            else if (_confirmed.GetValueOrDefault(response.WatchId) is { IsOver: false } watch)
+            {
+                await DeliverAsync(watch, response).ConfigureAwait(false);
             }
         }
+    }
+
+    private async Task DeliverToAllAsync(WatchResponse response)
+    {
+        foreach (var watch in _watches.Where(watch => watch.IsMeantBy(response)))
+        {
+            await DeliverAsync(watch, response).ConfigureAwait(false);
+        }
+    }
+
+    private Task DeliverAsync(Watch watch, WatchResponse response)
+    {
+        _ended += response.Canceled ? 1 : 0;
+        return watch.HandleAsync(response);
     }
 
     /// <summary>One watch, and the revision at which it resumes.</summary>

@@ -135,7 +135,7 @@ internal sealed partial class ClientConnection : Http2Connection, IDisposable
     }
 
     /// <summary>Cancels the call: resets the stream and fails the caller with <paramref name="failure"/>.</summary>
-    public void Cancel(ClientCall call, Exception failure)
+    public void Cancel(ClientCall call, Exception? failure)
     {
         lock (_gate)
         {

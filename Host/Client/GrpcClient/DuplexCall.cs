@@ -72,6 +72,9 @@ internal sealed class DuplexCall<TRequest, TResponse> : IAsyncDisposable
         }
     }
 
+    /// <summary>Like <see cref="Cancel"/>, but the reader sees an end with OK.</summary>
+    public void End() => _call.Connection.Cancel(_call, failure: null);
+
     public void Cancel()
     {
         _call.Connection.Cancel(_call, new GrpcCallException(StatusCode.Canceled, "cancelled by the client"));

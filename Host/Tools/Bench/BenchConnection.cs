@@ -1,3 +1,4 @@
+using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
 
 namespace ActorEtcd.Host.Tools.Bench;
@@ -27,19 +28,44 @@ internal sealed class BenchConnection : IAsyncDisposable
         return new BenchConnection(options, endpoint, await BenchConnections.DialAsync(options, options.Endpoints[endpoint]));
     }
 
+    /// <summary>
+    /// Makes a call, and repeats it at the next endpoints only if it has had no effect and its connection is gone. A
+    /// refusal or a lost read is a result of the run.
+    /// </summary>
+    public async ValueTask<TResponse> CallAsync<TRequest, TResponse>(
+        GrpcMethod<TRequest, TResponse> method, TRequest request)
+    {
+        for (int attempt = 0; ; attempt++)
+        {
+            GrpcChannel channel = Channel;
+            try
+            {
+                return await channel.UnaryAsync(method, request).ConfigureAwait(false);
+            }
+            catch (GrpcCallException failure) when (!channel.TakesCalls)
+            {
+                await ReopenAsync().ConfigureAwait(false);
+                if (!RetryRule.MayRepeat(failure, isIdempotent: false) || attempt == _options.Endpoints.Length)
+                {
+                    throw;
+                }
+            }
+        }
+    }
+
     /// <summary>Returns when the connection is open or one attempt to open it has failed.</summary>
-    public async Task ReopenAsync()
+    private async Task ReopenAsync()
     {
         await _opening.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (Channel.IsOpen)
+            if (Channel.TakesCalls)
             {
                 return;
             }
 
+            // The old connection is closed, or the server closes it after the calls in progress.
             _endpoint = (_endpoint + 1) % _options.Endpoints.Length;
-            await Channel.DisposeAsync().ConfigureAwait(false);
             Volatile.Write(ref _channel, await BenchConnections.DialAsync(_options, _options.Endpoints[_endpoint]).ConfigureAwait(false));
         }
         catch (GrpcCallException)

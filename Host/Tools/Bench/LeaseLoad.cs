@@ -28,7 +28,7 @@ internal static class LeaseLoad
 
     private static async Task<long[]> ListAsync(BenchConnection connection)
     {
-        LeaseLeasesResponse there = await connection.Channel.UnaryAsync(EtcdMethods.LeaseLeases, new LeaseLeasesRequest());
+        LeaseLeasesResponse there = await connection.CallAsync(EtcdMethods.LeaseLeases, new LeaseLeasesRequest());
         return there.Leases.Count > 0 ? [.. there.Leases.Select(static lease => lease.ID)] : throw new FormatException("--existing: the cluster has no leases");
     }
 
@@ -36,10 +36,10 @@ internal static class LeaseLoad
     {
         try
         {
-            LeaseGrantResponse lease = await connection.Channel.UnaryAsync(
+            LeaseGrantResponse lease = await connection.CallAsync(
                 EtcdMethods.LeaseGrant, new LeaseGrantRequest { TTL = TimeToLiveSeconds }).ConfigureAwait(false);
             await KeepAliveAsync(run, connection, [lease.ID]).ConfigureAwait(false);
-            await connection.Channel.UnaryAsync(
+            await connection.CallAsync(
                 EtcdMethods.LeaseRevoke, new LeaseRevokeRequest { ID = lease.ID }).ConfigureAwait(false);
         }
         catch (GrpcCallException failure)

@@ -28,16 +28,12 @@ internal static class UnaryLoad
             long since = await run.DueAsync(number).ConfigureAwait(false);
             try
             {
-                await connection.Channel.UnaryAsync(template.Method, template.Next(keys)).ConfigureAwait(false);
+                await connection.CallAsync(template.Method, template.Next(keys)).ConfigureAwait(false);
                 run.Succeeded(number, since);
             }
             catch (GrpcCallException failure)
             {
                 run.Failed(number, failure);
-                if (!connection.Channel.IsOpen)
-                {
-                    await connection.ReopenAsync().ConfigureAwait(false);
-                }
             }
         }
     }

@@ -34,7 +34,7 @@ internal sealed class WatchLatencyLoad(BenchOptions options)
         var run = new LoadRun(options);
         BenchResult result = await run.CompleteAsync(Enumerable.Range(0, options.Clients).Select(
             client => ClientAsync(run, client, connections[client % connections.Length], watchers)));
-        await watchers.CloseAsync();
+        await watchers.DisposeAsync();
         watchers.Report(result);
         result.Add("after_response_ms_p50", BenchResult.Milliseconds(_afterResponse.Percentile(50)));
         await BenchConnections.CloseAsync(connections);
@@ -55,7 +55,7 @@ internal sealed class WatchLatencyLoad(BenchOptions options)
             Task delivered = Expect(client, watchers.Of(keyNumber));
             var put = new PutRequest { Key = ByteString.CopyFrom(key), Value = ByteString.CopyFrom(value) };
             Volatile.Write(ref _respondedAt[client], number < options.Warmup ? WarmingUp : NotYet);
-            await connection.Channel.UnaryAsync(EtcdMethods.Put, put).ConfigureAwait(false);
+            await connection.CallAsync(EtcdMethods.Put, put).ConfigureAwait(false);
             Interlocked.CompareExchange(ref _respondedAt[client], Stopwatch.GetTimestamp(), NotYet);
             try
             {

@@ -35,7 +35,7 @@ internal sealed class WatchLoad(BenchOptions options)
         await DrainAsync();
         long end = Math.Max(start + 1, Volatile.Read(ref _lastEventAt));
         double seconds = Stopwatch.GetElapsedTime(start, end).TotalSeconds;
-        await watchers.CloseAsync();
+        await watchers.DisposeAsync();
         watchers.Report(result);
         Report(result, seconds);
         await BenchConnections.CloseAsync(connections);
@@ -66,14 +66,13 @@ internal sealed class WatchLoad(BenchOptions options)
             try
             {
                 var put = new PutRequest { Key = ByteString.CopyFrom(key), Value = ByteString.CopyFrom(value) };
-                await connection.Channel.UnaryAsync(EtcdMethods.Put, put).ConfigureAwait(false);
+                await connection.CallAsync(EtcdMethods.Put, put).ConfigureAwait(false);
                 Interlocked.Add(ref _expectedEvents, watchers.Of(keyNumber));
                 puts.Succeeded(number, since);
             }
             catch (GrpcCallException failure)
             {
                 puts.Failed(number, failure);
-                await connection.ReopenAsync().ConfigureAwait(false);
             }
         }
     }

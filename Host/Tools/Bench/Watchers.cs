@@ -11,15 +11,17 @@ namespace ActorEtcd.Host.Tools.Bench;
 /// <summary>
 /// The watchers of a benchmark run. The first eight bytes of each written value are a tag that is read back from its events.
 /// </summary>
-internal sealed class Watchers
+internal sealed class Watchers : IAsyncDisposable
 {
     public const int MarkSize = 8;
+
+    private const int UnconfirmedMax = 1000;
 
     private readonly BenchOptions _options;
     private readonly Action<long> _arrived;
     private readonly int[] _ofKey;
-    private readonly DuplexCall<WatchRequest, WatchResponse>[] _streams;
-    private Task[] _readers = [];
+    private readonly CancellationTokenSource _closing = new();
+    private readonly List<Task> _streams = [];
     private double _openingSeconds;
 
     private Watchers(BenchOptions options, Action<long> arrived)
@@ -27,7 +29,6 @@ internal sealed class Watchers
         _options = options;
         _arrived = arrived;
         _ofKey = new int[options.Prefix ? 0 : options.KeySpaceSize];
-        _streams = new DuplexCall<WatchRequest, WatchResponse>[options.Streams];
     }
 
     private long Count => (long)_options.Streams * _options.WatchersPerStream;
@@ -39,13 +40,14 @@ internal sealed class Watchers
         long opening = Stopwatch.GetTimestamp();
         for (int i = 0; i < options.Streams; i++)
         {
-            watchers._streams[i] = connections[i % connections.Length].Channel.Duplex(EtcdMethods.Watch);
-            await watchers.CreateAsync(watchers._streams[i], first: (long)i * options.WatchersPerStream)
-                .WaitAsync(options.Timeout);
+            var created = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            GrpcChannel channel = connections[i % connections.Length].Channel;
+            Task stream = watchers.RunAsync(channel, first: (long)i * options.WatchersPerStream, created);
+            watchers._streams.Add(stream);
+            await await Task.WhenAny(created.Task, stream).WaitAsync(options.Timeout);
         }
 
         watchers._openingSeconds = Stopwatch.GetElapsedTime(opening).TotalSeconds;
-        watchers._readers = [.. watchers._streams.Select(watchers.ReadAsync)];
         return watchers;
     }
 
@@ -61,27 +63,33 @@ internal sealed class Watchers
         result.Add("watchers_per_second", Math.Round(Count / _openingSeconds, 1));
     }
 
-    public async Task CloseAsync()
+    public async ValueTask DisposeAsync()
     {
-        foreach (DuplexCall<WatchRequest, WatchResponse> stream in _streams)
-        {
-            await stream.DisposeAsync();
-        }
+        await _closing.CancelAsync();
 
-        await Task.WhenAll(_readers);
+        // The run reports the events that a failed stream has missed.
+        await Task.WhenAll(_streams).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _closing.Dispose();
     }
 
-    private async Task CreateAsync(DuplexCall<WatchRequest, WatchResponse> stream, long first)
+    // A broken stream is not resumed, because that would hide its failure in the latencies.
+    private async Task RunAsync(GrpcChannel channel, long first, TaskCompletionSource created)
     {
+        int missing = _options.WatchersPerStream;
+        using var session = new WatchSession { UnconfirmedMax = UnconfirmedMax, Confirmed = OnConfirmed };
         for (int i = 0; i < _options.WatchersPerStream; i++)
         {
-            await stream.WriteAsync(new WatchRequest { CreateRequest = _options.Prefix ? OnAll() : OnKey((first + i) % _options.KeySpaceSize) });
+            await session.AddAsync(_options.Prefix ? OnAll() : OnKey((first + i) % _options.KeySpaceSize), OnResponse);
         }
 
-        for (int created = 0; created < _options.WatchersPerStream;)
+        await session.RunOnAsync(channel, _closing.Token);
+
+        void OnConfirmed()
         {
-            WatchResponse response = await stream.ReadAsync();
-            created += response.Created ? 1 : 0;
+            if (--missing == 0)
+            {
+                created.SetResult();
+            }
         }
     }
 
@@ -106,21 +114,13 @@ internal sealed class Watchers
         return ByteString.CopyFrom(key);
     }
 
-    private async Task ReadAsync(DuplexCall<WatchRequest, WatchResponse> stream)
+    private Task OnResponse(WatchResponse response)
     {
-        try
+        foreach (Event change in response.Events)
         {
-            await foreach (WatchResponse response in stream.ReadAllAsync().ConfigureAwait(false))
-            {
-                foreach (Event change in response.Events)
-                {
-                    _arrived(BinaryPrimitives.ReadInt64LittleEndian(change.Kv.Value.Span));
-                }
-            }
+            _arrived(BinaryPrimitives.ReadInt64LittleEndian(change.Kv.Value.Span));
         }
-        catch (GrpcCallException)
-        {
-            // The run has finished, or the stream failed; in that case the run reports missing events.
-        }
+
+        return Task.CompletedTask;
     }
 }

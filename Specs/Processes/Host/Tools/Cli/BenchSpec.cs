@@ -23,6 +23,7 @@ public sealed class BenchSpec : IDisposable
             "put --sequential-keys --key-space-size 50", "range", "txn-put --txn-ops 2 --key-space-size 50", "watch --streams 2 --put-total 50",
             "watch-latency --streams 2 --watchers-per-stream 3 --key-space-size 7", "watch-latency --prefix --key-space-size 7 --key-size 1",
             "lease-keepalive --precise", "lease-grant", "lease-keepalive --existing",
+            "watch-latency --watchers-per-stream 2500 --key-space-size 2500",
         })
         {
             await RunAsync($"127.0.0.1:{_node.ClientPort}", load.Split(' '));
