@@ -14,4 +14,13 @@ internal static class Delays
         using var timer = new PeriodicTimer(Clamp(delay), time);
         await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>For a delay that is usually cut short, because an exception costs as much as a request.</summary>
+    /// <returns>False if it was stopped.</returns>
+    public static async Task<bool> TryDelayAsync(this TimeProvider time, TimeSpan delay, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(Clamp(delay), time);
+        using var stopping = stop.Register(timer.Dispose);
+        return await timer.WaitForNextTickAsync(CancellationToken.None).ConfigureAwait(false);
+    }
 }
