@@ -8,11 +8,17 @@ namespace ActorEtcd.Concurrency;
 /// <param name="FencingRevision">The revision that gave the key to the lease. Every later holder of the lock has a higher one.</param>
 internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long FencingRevision)
 {
+    /// <summary>A lock that is held for less needs no watch, which would be a large part of its cost.</summary>
+    public static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(20);
+
     /// <summary>A revision at which the lease had the key.</summary>
     public long ConfirmedAt { get; init; } = FencingRevision;
 
     /// <summary>The name of the key's <see cref="KeyQueue"/>; null for a lock that is a single key.</summary>
     public Bytes? Queue { get; init; }
+
+    /// <summary>The key of the contender before this one when it joined, if the join has shown that.</summary>
+    public Bytes? Predecessor { get; init; }
 
     /// <summary>
     /// Takes a lock that is a single key with its owner's name as the value, without waiting: the layout of Akka.Coordination leases.
@@ -57,8 +63,13 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
     public async Task<Claim?> ConfirmAsync(CancellationToken cancellationToken)
     {
         var found = await Store.RangeAsync(new RangeRequest { Key = Key }, cancellationToken).ConfigureAwait(false);
-        return found.Kvs is [var record] && IsOwn(record) ? this with { ConfirmedAt = found.Revision } : null;
+        return ConfirmedBy(found);
     }
+
+    /// <param name="found">A linearizable read that has found nothing but this key.</param>
+    /// <returns>Null if the lease no longer has the key.</returns>
+    public Claim? ConfirmedBy(RangeResult found)
+        => found.Kvs is [var record] && IsOwn(record) ? this with { ConfirmedAt = found.Revision } : null;
 
     /// <summary>Changes the value of a key in a <see cref="KeyQueue"/>, if it still has its place.</summary>
     public Task<TxnResult> ProclaimAsync(Bytes value, CancellationToken cancellationToken)
@@ -68,7 +79,7 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
     public Task<TxnResult> ResignAsync(CancellationToken cancellationToken) => IfQueuedAsync(new DeleteRangeRequest(Key), cancellationToken);
 
     /// <summary>
-    /// Ends the session when the key is lost. A watch reports that at once. Since a watch can stall unnoticed, each renewal checks too.
+    /// Ends the session when the key is lost. A watch reports that. Since a watch can stall unnoticed, each renewal checks too.
     /// </summary>
     public void Monitor(Session session)
     {
@@ -88,6 +99,8 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
 
     private async Task WatchAsync(Session session)
     {
+        // The watch begins at the confirmation, so it also reports a loss during the delay.
+        await session.Time.TryDelayAsync(WatchDelay, session.Lost).ConfigureAwait(false);
         var confirmed = this;
         while (confirmed is not null && session.IsActive)
         {
@@ -99,7 +112,7 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
                     confirmed.ConfirmedAt + 1,
                     change => new(isLost = change.IsDelete || !IsOwn(change.Kv)),
                     session.Lost).ConfigureAwait(false);
-                confirmed = isLost ? null : await ConfirmAsync(session.Lost).ConfigureAwait(false);
+                confirmed = isLost || !session.IsActive ? null : await ConfirmAsync(session.Lost).ConfigureAwait(false);
             }
             catch (Exception)
             {

@@ -14,6 +14,9 @@ internal interface IKeyStore
     Task<TxnResult> TxnAsync(TxnRequest request, CancellationToken cancellationToken);
 
     /// <summary>Passes events to the handler, in order, until it returns true.</summary>
-    /// <remarks>Also returns if events may have been missed, as after a compaction. Callers always read again afterwards.</remarks>
+    /// <remarks>
+    /// Also returns if events may have been missed, as after a compaction, and may return when it is cancelled. Callers
+    /// always read again afterwards.
+    /// </remarks>
     Task WatchUntilAsync(WatchRange range, long fromRevision, Func<WatchEvent, ValueTask<bool>> handler, CancellationToken cancellationToken);
 }

@@ -13,6 +13,7 @@ namespace ActorEtcd.Concurrency;
 internal sealed class KeyQueue(IKeyStore store, Bytes name)
 {
     private const int PageKeys = 500;
+    private const int JoinKeys = 16;
 
     private readonly WatchRange _keys = KeysOf(name);
 
@@ -113,15 +114,35 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
     /// <returns>Null if the claim's own key is gone by then.</returns>
     public async Task<Claim?> WaitForTurnAsync(Claim claim, CancellationToken cancellationToken)
     {
-        // Each waiter watches only its predecessor, so that a release wakes one of them.
-        while (await PredecessorAsync(claim, cancellationToken).ConfigureAwait(false) is { Kvs.IsEmpty: false } found)
+        if (claim.Predecessor is { } known)
         {
-            var key = new WatchRange(FirstOf(found).Key.ToArray(), default);
-            await store.WatchUntilAsync(key, found.Revision, change => new(!Contends(change)), cancellationToken)
-                .ConfigureAwait(false);
+            await WaitForAsync(known, claim.ConfirmedAt).ConfigureAwait(false);
         }
 
-        return await claim.ConfirmAsync(cancellationToken).ConfigureAwait(false);
+        // Unless other keys are in the way, one read shows the own key and the contender before it, if there is one.
+        var lastTwo = One(SortOrder.Descend) with { MaxCreateRevision = claim.FencingRevision, Limit = 2 };
+        while (true)
+        {
+            var found = await store.RangeAsync(lastTwo, cancellationToken).ConfigureAwait(false);
+            if (found.Kvs is [var only] && claim.Key.Span.SequenceEqual(KeyValue.ParseKey(only.Span)))
+            {
+                return claim.ConfirmedBy(found);
+            }
+
+            found = found.Kvs is [_, var next] && Precedes(next, claim.FencingRevision)
+                ? found with { Kvs = [next] }
+                : await PredecessorAsync(claim, cancellationToken).ConfigureAwait(false);
+            if (found.Kvs.IsEmpty)
+            {
+                return await claim.ConfirmAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            await WaitForAsync(FirstOf(found).Key.ToArray(), found.Revision).ConfigureAwait(false);
+        }
+
+        // Each waiter watches only its predecessor, so that a release wakes one of them.
+        Task WaitForAsync(Bytes key, long seenAt) => store.WatchUntilAsync(
+            new WatchRange(key, default), seenAt, change => new(!Contends(change)), cancellationToken);
     }
 
     /// <summary>Reads the oldest contender, if there is one.</summary>
@@ -177,6 +198,9 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
     ];
 
     private bool IsContender(ReadOnlyMemory<byte> record) => Contenders.Includes(name, KeyValue.Parse(record.Span));
+
+    private bool Precedes(ReadOnlyMemory<byte> record, long created)
+        => KeyValue.Parse(record.Span).CreateRevision < created && IsContender(record);
 
     private bool Contends(WatchEvent change) => !change.IsDelete && IsContender(change.Kv);
 
@@ -237,16 +261,37 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
     private async Task<(Claim Claim, bool IsFirst)> JoinAsync(PutRequest create, RequestOp[] ifPresent, CancellationToken cancellationToken)
     {
         // A new key is first only if it is alone. That spares every member a search of the queue for its oldest key.
-        var any = new RangeRequest { Key = _keys.Start, RangeEnd = _keys.End, Limit = 1 };
+        // A short queue comes whole, and so shows the predecessor without a further read.
+        var some = new RangeRequest { Key = _keys.Start, RangeEnd = _keys.End, Limit = JoinKeys };
         var join = new TxnRequest(
             [new Compare(CompareResult.Equal, CompareTarget.Create, create.Key)],
-            [create, any],
+            [create, some],
             [.. ifPresent, new RangeRequest { Key = create.Key }, One(SortOrder.Ascend)]);
         var joined = await store.TxnAsync(join, cancellationToken).ConfigureAwait(false);
         var created = joined.Succeeded ? joined.Revision : FirstOf(joined.Responses[^2]).CreateRevision;
-        var claim = new Claim(store, create.Key, create.Lease, created) { ConfirmedAt = joined.Revision, Queue = name };
         var found = (RangeResult)joined.Responses[^1];
+        var claim = new Claim(store, create.Key, create.Lease, created)
+        {
+            ConfirmedAt = joined.Revision,
+            Queue = name,
+            Predecessor = joined.Succeeded && !found.More ? PredecessorIn(found, created) : null,
+        };
         return (claim, FirstOf(found).CreateRevision == created && (!joined.Succeeded || found.Count == 1));
+    }
+
+    private Bytes? PredecessorIn(RangeResult queue, long created)
+    {
+        var (key, newest) = (default(Bytes?), 0L);
+        foreach (var record in queue.Kvs)
+        {
+            var kv = KeyValue.Parse(record.Span);
+            if (kv.CreateRevision > newest && Precedes(record, created))
+            {
+                (key, newest) = (new Bytes(kv.Key.ToArray()), kv.CreateRevision);
+            }
+        }
+
+        return key;
     }
 
     private RangeRequest One(SortOrder order)

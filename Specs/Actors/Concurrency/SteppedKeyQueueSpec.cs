@@ -97,6 +97,67 @@ public sealed class SteppedKeyQueueSpec
     }
 
     [Fact]
+    public async Task Waiter_in_a_short_queue_needs_one_watch_and_one_read()
+    {
+        _store.Apply(Contender(0xb, "first"), Contender(0xa, "second"));
+        var (claim, _) = await Queue.JoinAsync(new LeaseId(0x1f), value: null, CancellationToken.None);
+        _store.DuringWatch = [AppliedStore.Delete("job/b"), AppliedStore.Delete("job/a"), Contender(0xb, "later")];
+
+        Assert.NotNull(await Queue.WaitForTurnAsync(claim, CancellationToken.None));
+        Assert.Equal(["job/a"], _store.Watched);
+        Assert.Equal(1, _store.Reads);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Waiter_whose_predecessor_leaves_waits_for_the_holder(bool losesKey)
+    {
+        _store.Apply(Contender(0xb, "holder"), Contender(0xa, "waiter"));
+        var (claim, _) = await Queue.JoinAsync(new LeaseId(0x1f), value: null, CancellationToken.None);
+        _store.DuringWatch = [AppliedStore.Delete("job/a"), AppliedStore.Delete(losesKey ? "job/1f" : "other")];
+
+        await Assert.ThrowsAsync<OperationCanceledException>(
+            () => Queue.WaitForTurnAsync(claim, CancellationToken.None));
+
+        Assert.Equal(["job/a", "job/b"], _store.Watched);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Waiter_whose_key_was_created_again_or_got_another_lease_is_not_first(bool isCreatedAgain)
+    {
+        _store.Apply(Contender(0xa, "holder"));
+        var (claim, _) = await Queue.JoinAsync(new LeaseId(0x1f), value: null, CancellationToken.None);
+        _store.DuringWatch =
+        [
+            AppliedStore.Delete(isCreatedAgain ? "job/1f" : "other"),
+            AppliedStore.Put("job/1f", "v", isCreatedAgain ? 0x1f : 0xb),
+            AppliedStore.Delete("job/a"),
+        ];
+
+        Assert.Null(await Queue.WaitForTurnAsync(claim, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Holder_watches_only_after_a_delay_and_learns_of_a_deletion_during_it()
+    {
+        var time = new FakeTimeProvider();
+        await using var session = await Session.OpenAsync(
+            _store, TimeSpan.FromSeconds(30), new(time), CancellationToken.None);
+        var claim = (await Queue.AcquireAsync(session, Bytes.Empty, CancellationToken.None))!;
+        _store.Apply(AppliedStore.Delete(claim.Key.ToString()));
+        _store.DuringWatch = [AppliedStore.Put("other", "v")];
+        Assert.Empty(_store.Watched);
+
+        time.Advance(Claim.WatchDelay);
+
+        await session.WhenEndedAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal(SessionState.Revoked, session.State);
+    }
+
+    [Fact]
     public async Task Attempt_beside_data_is_refused_if_a_contender_joins_after_its_reads()
     {
         _store.Apply(AppliedStore.Put("job/last", "data"));
@@ -210,6 +271,8 @@ public sealed class SteppedKeyQueueSpec
 
         public long NextLease { get; set; } = 7;
 
+        public int Reads { get; private set; }
+
         public List<string> Watched { get; } = [];
 
         /// <summary>The next watch ends after these writes. A watch without any is cancelled.</summary>
@@ -224,6 +287,7 @@ public sealed class SteppedKeyQueueSpec
 
         public Task<RangeResult> RangeAsync(RangeRequest request, CancellationToken cancellationToken)
         {
+            Reads++;
             if (request.Revision > 0 && IsCompactedOnce)
             {
                 IsCompactedOnce = false;

@@ -34,11 +34,12 @@ internal static class Cases
                 ArgumentOutOfRangeException.ThrowIfNotEqual(await client.GetPrefixAsync($"{Prefix}{count}/"), count));
         }
 
-        foreach (var count in new[] { 2, 10 })
+        foreach (var (count, isFenced) in new[] { (2, false), (10, false), (2, true), (10, true) })
         {
             const int Turns = 200;
-            await TimeAsync($"lock's handover among {count}, us", 1, operations: Turns, run: () => Task.WhenAll(
-                Enumerable.Range(0, count).Select(_ => client.ContendAsync($"{Prefix}lock", Turns / count))));
+            var name = $"{(isFenced ? "fenced " : "")}handover among {count}, us";
+            await TimeAsync(name, 1, operations: Turns, run: () => Task.WhenAll(
+                Enumerable.Range(0, count).Select(_ => client.ContendAsync($"{Prefix}lock", Turns / count, isFenced))));
         }
     }
 

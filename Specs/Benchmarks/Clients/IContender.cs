@@ -11,5 +11,6 @@ internal interface IContender : IDisposable
     Task<int> GetPrefixAsync(string prefix);
 
     /// <summary>Takes and releases a lock this many times.</summary>
-    Task ContendAsync(string name, int turns);
+    /// <param name="isFenced">Whether each turn needs its fencing revision, and a lease that ends with it.</param>
+    Task ContendAsync(string name, int turns, bool isFenced);
 }

@@ -12,7 +12,7 @@ internal sealed class Ours(string endpoint) : IContender
 
     public async Task<int> GetPrefixAsync(string prefix) => (await Etcd.GetPrefixAsync(prefix)).Length;
 
-    public async Task ContendAsync(string name, int turns)
+    public async Task ContendAsync(string name, int turns, bool isFenced)
     {
         for (var turn = 0; turn < turns; turn++)
         {

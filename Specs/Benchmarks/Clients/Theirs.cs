@@ -17,18 +17,23 @@ internal sealed class Theirs(string endpoint) : IContender
 
     public async Task<int> GetPrefixAsync(string prefix) => (await _etcd.GetRangeAsync(prefix)).Kvs.Count;
 
-    // The server's lock service does the waiting. One lease serves all turns, and nothing renews it or notices a loss.
-    public async Task ContendAsync(string name, int turns)
+    // The server's lock service does the waiting. Nothing renews a lease or notices a loss.
+    public async Task ContendAsync(string name, int turns, bool isFenced)
     {
-        var lease = await _etcd.LeaseGrantAsync(new LeaseGrantRequest { TTL = 600 });
-        for (var turn = 0; turn < turns; turn++)
+        for (var leases = 0; leases < (isFenced ? turns : 1); leases++)
         {
-            var held = await _etcd.LockAsync(
-                new LockRequest { Name = ByteString.CopyFromUtf8(name), Lease = lease.ID });
-            await _etcd.UnlockAsync(new UnlockRequest { Key = held.Key });
-        }
+            var lease = await _etcd.LeaseGrantAsync(new LeaseGrantRequest { TTL = 600 });
+            for (var turn = 0; turn < (isFenced ? 1 : turns); turn++)
+            {
+                var held = await _etcd.LockAsync(
+                    new LockRequest { Name = ByteString.CopyFromUtf8(name), Lease = lease.ID });
+                await (isFenced
+                    ? (Task)_etcd.GetAsync(new RangeRequest { Key = held.Key })
+                    : _etcd.UnlockAsync(new UnlockRequest { Key = held.Key }));
+            }
 
-        await _etcd.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease.ID });
+            await _etcd.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease.ID });
+        }
     }
 
     public void Dispose() => _etcd.Dispose();
