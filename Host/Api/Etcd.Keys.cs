@@ -28,7 +28,12 @@ public abstract partial class Etcd
     /// <exception cref="EtcdException">The key is empty, no quorum responded in time, or the node stopped. Reads are safe to retry.</exception>
     /// <exception cref="NodeFailedException">The local node has failed.</exception>
     public async Task<EtcdEntry?> GetAsync(Bytes key, CancellationToken cancellationToken = default)
-        => (await RangeAsync(EtcdRange.Key(key), cancellationToken: cancellationToken).ConfigureAwait(false)).FirstOrDefault();
+    {
+        var range = EtcdRange.Key(key);
+        var request = new RangeRequest { Key = range.Start, RangeEnd = range.End };
+        var found = await DirectStore.RangeAsync(request, cancellationToken).ConfigureAwait(false);
+        return found.Kvs.IsEmpty ? null : EtcdEntry.Of(found.Kvs[0]);
+    }
 
     /// <summary>Reads all keys that start with a prefix, at one revision. The read is linearizable.</summary>
     /// <returns>The entries in key order.</returns>

@@ -79,7 +79,8 @@ internal sealed record Claim(IKeyStore Store, Bytes Key, LeaseId Lease, long Fen
     public Task<TxnResult> ResignAsync(CancellationToken cancellationToken) => IfQueuedAsync(new DeleteRangeRequest(Key), cancellationToken);
 
     /// <summary>
-    /// Ends the session when the key is lost. A watch reports that. Since a watch can stall unnoticed, each renewal checks too.
+    /// Ends the session when the key is lost. A watch reports that. Since it can stall unnoticed, each renewal checks
+    /// too.
     /// </summary>
     public void Monitor(Session session)
     {

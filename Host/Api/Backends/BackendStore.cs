@@ -37,11 +37,11 @@ internal sealed class BackendStore(
             ? GuardAsync(sweeper, request, cancellationToken)
             : SendAsync(request, cancellationToken);
 
-    public async Task<RangeResult> RangeAsync(RangeRequest request, CancellationToken cancellationToken)
-        => (RangeResult)await RetryAsync(request, cancellationToken).ConfigureAwait(false);
+    public Task<RangeResult> RangeAsync(RangeRequest request, CancellationToken cancellationToken)
+        => RetryAsync<RangeResult>(request, cancellationToken);
 
-    public async Task<TxnResult> TxnAsync(TxnRequest request, CancellationToken cancellationToken)
-        => (TxnResult)await RetryAsync(request, cancellationToken).ConfigureAwait(false);
+    public Task<TxnResult> TxnAsync(TxnRequest request, CancellationToken cancellationToken)
+        => RetryAsync<TxnResult>(request, cancellationToken);
 
     public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
         => telemetry.RunAsync("lease_grant", async () =>
@@ -67,39 +67,20 @@ internal sealed class BackendStore(
         => telemetry.RunAsync<T>(
             operation, () => faults is null ? new(call()) : WithFaultsAsync<T>(new(call()), isRead, stop)).AsTask();
 
-    /// <inheritdoc cref="IEtcdBackend.WatchAsync"/>
-    public async IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
-        WatchRange range, long fromRevision, bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        telemetry.AddWatches(1);
-        try
-        {
-            await (faults?.AdmitWatchAsync(fromRevision, cancellationToken) ?? Task.CompletedTask)
-                .ConfigureAwait(false);
-            await foreach (var changes in backend.WatchAsync(range, fromRevision, withPrevious, cancellationToken).ConfigureAwait(false))
-            {
-                if (faults is { WatchEnd: not EtcdError.None and var end })
-                {
-                    faults.Count(StoreSetback.CancelledWatch);
-                    throw new EtcdException(end, "the test has cancelled this watch");
-                }
-
-                telemetry.AddEvents(changes.Count);
-                yield return changes;
-            }
-        }
-        finally
-        {
-            telemetry.AddWatches(-1);
-        }
-    }
+    /// <summary>Like <see cref="IEtcdBackend.WatchAsync"/>, but a cancellation always throws.</summary>
+    public IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
+        WatchRange range, long fromRevision, bool withPrevious, CancellationToken cancellationToken)
+        => ChangesAsync(range, fromRevision, withPrevious, mayEndQuietly: false, cancellationToken);
 
     public async Task WatchUntilAsync(
         WatchRange range, long fromRevision, Func<WatchEvent, ValueTask<bool>> handler, CancellationToken cancellationToken)
     {
         try
         {
-            await foreach (var changes in WatchAsync(range, fromRevision, withPrevious: false, cancellationToken).ConfigureAwait(false))
+            // Each release of a lock cancels a watch, and an exception would be thrown again at every level.
+            var batches = ChangesAsync(
+                range, fromRevision, withPrevious: false, mayEndQuietly: true, cancellationToken);
+            await foreach (var changes in batches.ConfigureAwait(false))
             {
                 foreach (var change in changes)
                 {
@@ -118,6 +99,42 @@ internal sealed class BackendStore(
         {
             // Likewise, but the cause may last.
             await TimeProvider.System.DelayAsync(Delays.Retry, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> ChangesAsync(
+        WatchRange range,
+        long fromRevision,
+        bool withPrevious,
+        bool mayEndQuietly,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        telemetry.AddWatches(1);
+        try
+        {
+            await (faults?.AdmitWatchAsync(fromRevision, cancellationToken) ?? Task.CompletedTask)
+                .ConfigureAwait(false);
+            var batches = backend.WatchAsync(range, fromRevision, withPrevious, cancellationToken);
+            await foreach (var changes in batches.ConfigureAwait(false))
+            {
+                if (faults is { WatchEnd: not EtcdError.None and var end })
+                {
+                    faults.Count(StoreSetback.CancelledWatch);
+                    throw new EtcdException(end, "the test has cancelled this watch");
+                }
+
+                telemetry.AddEvents(changes.Count);
+                yield return changes;
+            }
+
+            if (!mayEndQuietly)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            telemetry.AddWatches(-1);
         }
     }
 
@@ -156,14 +173,15 @@ internal sealed class BackendStore(
         () => CallAsync(request, cancellationToken),
         isTraced: backOff is null);
 
-    private async ValueTask<OpResult> RetryAsync(RequestOp request, CancellationToken cancellationToken)
+    private async Task<T> RetryAsync<T>(RequestOp request, CancellationToken cancellationToken)
+        where T : OpResult
     {
         while (true)
         {
             try
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                return await ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
+                return (T)await ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception failure) when (backOff is not null && IsTransient(failure))
             {

@@ -31,7 +31,7 @@ internal interface IEtcdBackend : ILeaseStore, IStoreSpace
     /// <param name="range">The keys.</param>
     /// <param name="fromRevision">The first revision; 0 for the one after the first <see cref="KnownRevision"/>.</param>
     /// <param name="withPrevious">Whether events include the previous record.</param>
-    /// <param name="cancellationToken">Ends the watch.</param>
+    /// <param name="cancellationToken">Ends the watch, with or without an exception.</param>
     IAsyncEnumerable<IReadOnlyCollection<WatchEvent>> WatchAsync(
         WatchRange range, long fromRevision, bool withPrevious, CancellationToken cancellationToken);
 

@@ -1,6 +1,7 @@
 using ActorEtcd.Client;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Wire;
 using Microsoft.Extensions.Logging;
 using Rpc = ActorEtcd.Host.Protos.Etcdserverpb;
 
@@ -10,6 +11,10 @@ namespace ActorEtcd.Host.Api.Backends;
 internal sealed partial class RemoteBackend
 {
     private const int IdleSecondsMax = 30;
+
+    // Without generated messages, whose compilation would be a tenth of a client's start.
+    private static readonly GrpcMethod<byte[], string[]> StatusErrors
+        = new($"/{EtcdMethods.Maintenance}/Status", static _ => 0, static (_, _) => { }, ErrorsIn);
 
     private readonly ProbeDemand _demand;
     private volatile TaskCompletionSource _probed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -45,6 +50,17 @@ internal sealed partial class RemoteBackend
 
     // The history of a remote cluster is its operator's to compact.
     public Task<bool> TryCompactAsync(CancellationToken cancellationToken) => Task.FromResult(false);
+
+    private static string[] ErrorsIn(ReadOnlySpan<byte> status)
+    {
+        List<string> errors = [];
+        for (var reader = new ProtoReader(status.ToArray()); reader.Seek(Rpc.StatusResponse.ErrorsFieldNumber);)
+        {
+            errors.Add(reader.String().Trim());
+        }
+
+        return [.. errors];
+    }
 
     private async Task MonitorAsync()
     {
@@ -104,8 +120,8 @@ internal sealed partial class RemoteBackend
     {
         try
         {
-            var status = await _client.RetryWithinAsync(EtcdMethods.Status, new Rpc.StatusRequest(), isIdempotent: true, timeout, _terminated).ConfigureAwait(false);
-            string[] errors = [.. status.Errors.Select(static error => error.Trim())];
+            var errors = await _client.RetryWithinAsync(StatusErrors, [], isIdempotent: true, timeout, _terminated)
+                .ConfigureAwait(false);
             var lacksOnlySpace = errors.All(static error => error.Contains("NOSPACE", StringComparison.Ordinal)
                 || error.Contains("no space left", StringComparison.Ordinal));
             var summary = lacksOnlySpace ? EtcdHealth.OutOfSpace : "the cluster reports";

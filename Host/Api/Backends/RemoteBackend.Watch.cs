@@ -41,7 +41,11 @@ internal sealed partial class RemoteBackend
             await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        throw await running.ConfigureAwait(false);
+        var end = await running.ConfigureAwait(false);
+        if (end is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
+        {
+            throw end;
+        }
     }
 
     /// <returns>Why the watch has ended. It is thrown only if the reader still listens.</returns>

@@ -65,24 +65,51 @@ internal sealed partial class ClusterClient
         var deadline = Deadline.After(timeout);
 
         // The timer ends only the waits between attempts. An attempt has a deadline of its own, so that its outcome is classified.
-        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        waiting.CancelAfter(timeout);
+        // Most calls never wait, and need no timer.
+        CancellationTokenSource? waiting = null;
         try
         {
-            return await RetryAsync(AttemptOnceAsync, waiting.Token).ConfigureAwait(false);
+            while (true)
+            {
+                try
+                {
+                    var isPrepared = waiting is null && !_needsToken && !_isUnreachable;
+                    var channel = isPrepared && _channel is { TakesCalls: true } open
+                        ? open
+                        : await PrepareAsync(Waiting()).ConfigureAwait(false);
+                    return await AttemptOnAsync(channel, Send, isIdempotent, cancellationToken).ConfigureAwait(false);
+                }
+                catch (ClientRpcException failure) when (failure.IsTransient)
+                {
+                    await Task.Delay(ReconnectPause, Waiting()).ConfigureAwait(false);
+                }
+            }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new ClientRpcException(StatusCode.Unavailable, _lastFailure) { IsTransient = true };
         }
+        finally
+        {
+            waiting?.Dispose();
+        }
 
-        async Task<TResponse> AttemptOnceAsync() => await AttemptOnAsync(
-            await PrepareAsync(waiting.Token).ConfigureAwait(false),
-            (channel, metadata) => channel
-                .UnaryAsync(method, request, deadline.Left > AttemptTimeoutMin ? deadline.Left : AttemptTimeoutMin, cancellationToken, metadata)
-                .AsTask(),
-            isIdempotent,
-            cancellationToken).ConfigureAwait(false);
+        CancellationToken Waiting()
+        {
+            if (waiting is null)
+            {
+                waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+                waiting.CancelAfter(deadline.Left!.Value);
+            }
+
+            return waiting.Token;
+        }
+
+        Task<TResponse> Send(GrpcChannel channel, IReadOnlyList<KeyValuePair<string, string>>? metadata)
+        {
+            var limit = deadline.Left > AttemptTimeoutMin ? deadline.Left : AttemptTimeoutMin;
+            return channel.UnaryAsync(method, request, limit, cancellationToken, metadata).AsTask();
+        }
     }
 
     /// <summary>Makes one attempt, at a member that has a leader. After a transient failure, the next uses another endpoint or token.</summary>

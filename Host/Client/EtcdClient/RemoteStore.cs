@@ -16,7 +16,7 @@ internal sealed class RemoteStore(ClusterClient client) : ILeaseStore, IKeyStore
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The header of the latest response to a read or a renewal.</summary>
-    public Rpc.ResponseHeader LastHeader { get; private set; } = new();
+    public Rpc.ResponseHeader LastHeader { get => field ?? new(); private set; }
 
     /// <summary>Sends one renewal on a stream of its own, so that the response cannot belong to an earlier one.</summary>
     public static async Task<Rpc.LeaseKeepAliveResponse> RenewOnceAsync(
