@@ -1,6 +1,7 @@
 using ActorEtcd.Apply;
 using ActorEtcd.Log;
 using ActorEtcd.Members;
+using ActorEtcd.Problems;
 using ActorEtcd.Raft.Health;
 using ActorEtcd.Raft.Recovery;
 using ActorEtcd.Store;
@@ -14,137 +15,116 @@ internal sealed partial class RaftActor
 {
     private readonly AppendTimes _appendTimes = new();
 
-    private void CarryOut(RaftEffect effect)
+    private void CarryOut(RaftEffect effect) => WorkOf(effect)();
+
+    // An expression, because the compiler finds no missing case in a statement.
+    private Action WorkOf(RaftEffect effect) => effect switch
     {
-        switch (effect)
+        RaftEffect.Send e => () => Send(e.Message),
+        RaftEffect.WriteEntries e => () => WriteEntries(e),
+        RaftEffect.WriteTermAndVote e => () => _logActor.Tell(new PersistTermAndVote(e.Sequence, e.Term, e.Vote)),
+        RaftEffect.WriteCommit e => () => _logActor.Tell(new PersistCommit(e.Index)),
+        RaftEffect.Apply e => () => Apply(e),
+        RaftEffect.AwaitEntries => AwaitEntries,
+        RaftEffect.CompleteRead e => () => EndRead(e),
+        RaftEffect.RefuseRead e => () => EndRead(e),
+        RaftEffect.RefuseProposals e => () => RefuseProposals(e),
+        RaftEffect.ArmElectionTimer e => () => Timers.StartSingleTimer(ElectionTimer, ElectionTick.Instance, e.Delay),
+        RaftEffect.StartHeartbeats => StartHeartbeats,
+        RaftEffect.StopHeartbeats => StopHeartbeats,
+        RaftEffect.AwaitRound => AwaitRound,
+        RaftEffect.AnnounceLeadership e => () => Announce(e),
+        RaftEffect.EndTerm e => () => _proposer.Tell(new TermEnded(e.Term, _lastProposal)),
+        RaftEffect.TransferSucceeded e => () => CompleteTransfer(new LeadershipTransferred(e.Leader)),
+        RaftEffect.TransferFailed e => () => CompleteTransfer(new LeadershipTransferFailed(e.Reason)),
+        RaftEffect.ReadLog => () => _logActor.Tell(ReadLog.Instance),
+        RaftEffect.ReadEntries e => () => _logActor.Tell(new ReadPiece(
+            new(e.After, e.AfterTerm, RaftConfiguration.Empty, StoreManifest.Empty, Bytes.Empty), e.BytesMax)),
+        RaftEffect.StopForUnreadableLog e => () =>
+            Context.Parent.Tell(new LogUnusable($"the WAL is corrupt after entry {e.After}", IsCorruption: true)),
+        RaftEffect.TakeCheckpoint e => () => _apply.Tell(new CheckpointNeeded(e.Index)),
+        RaftEffect.FetchCheckpoint e => () => Fetch(e),
+        RaftEffect.EndFetch => StopFetching,
+        RaftEffect.InstallCheckpoint e => () => Install(e),
+        RaftEffect.LeaderMoving e => () => ReportMove(e),
+        RaftEffect.CallArbiter e => () => CallArbiter(e.Call),
+        RaftEffect.RemovedPeerIgnored e => () => LogRemoved(e.Peer),
+        RaftEffect.Ignore e => () => LogIgnored(e),
+        RaftEffect.ArmProbeTimer e => () => Timers.StartSingleTimer(ProbeTimer, ProbeTick.Instance, e.Delay),
+        RaftEffect.SaveIncarnations e => () => SaveIncarnations(e),
+        RaftEffect.PeerRejected e => () => LogRejected(e),
+        RaftEffect.UnlistedPeerIgnored e => () => LogUnlisted(e),
+        RaftEffect.RecoveryStarted e => () => _log.Warning(CorruptionProblems.Recovers(e.Reason).Line),
+        RaftEffect.RecoveryWaits e => () => _log.Warning(CorruptionProblems.RecoveryWaits(e.For).Line),
+        RaftEffect.FormerDirectoryWaits => () => _log.Warning(HistoryProblems.FormerDirectory().Line),
+        RaftEffect.LostQuorumWaits e => () => _log.Warning(HistoryProblems.LostQuorum(e.Voters).Line),
+        RaftEffect.LogRecoveryCompleted e => () => ReportRecovery(e.Index),
+        RaftEffect.StopForConflict e => () =>
+            Context.Parent.Tell(new HistoryConflict(e.Peer, e.IsForked) { Leads = e.Leads }),
+    };
+
+    private void WriteEntries(RaftEffect.WriteEntries e)
+    {
+        _logActor.Tell(new PersistEntries(e.Sequence, e.PrevIndex, e.Entries, e.CommitIndex));
+        if (StateData.Role == RaftRole.Leader && e.Entries is [var first, ..] && first.Term == StateData.Term)
         {
-            case RaftEffect.Send e:
-                Send(e.Message);
-                break;
-            case RaftEffect.WriteEntries e:
-                _logActor.Tell(new PersistEntries(e.Sequence, e.PrevIndex, e.Entries, e.CommitIndex));
-                if (StateData.Role == RaftRole.Leader && e.Entries is [var first, ..] && first.Term == StateData.Term)
-                {
-                    _appendTimes.Note(e.Entries, StateData.Now);
-                }
-
-                break;
-            case RaftEffect.WriteTermAndVote e:
-                _logActor.Tell(new PersistTermAndVote(e.Sequence, e.Term, e.Vote));
-                break;
-            case RaftEffect.WriteCommit e:
-                _logActor.Tell(new PersistCommit(e.Index));
-                break;
-            case RaftEffect.Apply e:
-                _apply.Tell(new ApplyCommitted(e.Entries, e.CommitIndex) { Appended = _appendTimes.FirstOf(e.Entries) });
-                ScheduleFlush();
-                break;
-            case RaftEffect.AwaitEntries:
-                AwaitEntries();
-                break;
-            case RaftEffect.CompleteRead e:
-                if (_reads.Remove(e.Context, out var read))
-                {
-                    read.Requester.Tell(new ReadIndexReady(read.RequestId, e.Index));
-                }
-
-                break;
-            case RaftEffect.RefuseRead e:
-                if (_reads.Remove(e.Context, out var refused))
-                {
-                    refused.Requester.Tell(new ReadIndexRefused(refused.RequestId, e.Reason));
-                }
-
-                break;
-            case RaftEffect.RefuseProposals e:
-                _proposalsRefused += e.Payloads.Length;
-                _proposer.Tell(new ProposalsRefused(e.Payloads, e.Reason));
-                break;
-            default:
-                CarryOutRare(effect);
-                break;
+            _appendTimes.Note(e.Entries, StateData.Now);
         }
     }
 
-    private void CarryOutRare(RaftEffect effect)
+    private void Apply(RaftEffect.Apply e)
     {
-        switch (effect)
+        _apply.Tell(new ApplyCommitted(e.Entries, e.CommitIndex) { Appended = _appendTimes.FirstOf(e.Entries) });
+        ScheduleFlush();
+    }
+
+    private void EndRead(RaftEffect.CompleteRead e)
+    {
+        if (_reads.Remove(e.Context, out var read))
         {
-            case RaftEffect.ArmElectionTimer e:
-                Timers.StartSingleTimer(ElectionTimer, ElectionTick.Instance, e.Delay);
-                break;
-            case RaftEffect.StartHeartbeats:
-                Timers.Cancel(ElectionTimer);
-                StartHeartbeats();
-                break;
-            case RaftEffect.StopHeartbeats:
-                Timers.Cancel(HeartbeatTimer);
-                _heartbeats?.Dispose();
-                _status.PublishMatches([]);
-                _status.IsSendingCheckpoint = false;
-                break;
-            case RaftEffect.AwaitRound:
-                AwaitRound();
-                break;
-            case RaftEffect.AnnounceLeadership e:
-                // A leader that returns after a false suspicion is no change.
-                _leaderChanges += e.Leader.IsNone || e.Term == _ledTerm ? 0 : 1;
-                _ledTerm = e.Leader.IsNone ? _ledTerm : e.Term;
-                Context.Parent.Tell(new LeadershipChanged(e.Leader, e.Term));
-                break;
-            case RaftEffect.EndTerm e:
-                _proposer.Tell(new TermEnded(e.Term, _lastProposal));
-                break;
-            case RaftEffect.TransferSucceeded e:
-                CompleteTransfer(new LeadershipTransferred(e.Leader));
-                break;
-            case RaftEffect.TransferFailed e:
-                CompleteTransfer(new LeadershipTransferFailed(e.Reason));
-                break;
-            case RaftEffect.ReadLog:
-                _logActor.Tell(ReadLog.Instance);
-                break;
-            case RaftEffect.ReadEntries e:
-                var after = new CheckpointManifest(
-                    e.After, e.AfterTerm, RaftConfiguration.Empty, StoreManifest.Empty, Bytes.Empty);
-                _logActor.Tell(new ReadPiece(after, e.BytesMax));
-                break;
-            case RaftEffect.StopForUnreadableLog e:
-                Context.Parent.Tell(new LogUnusable($"the WAL is corrupt after entry {e.After}", IsCorruption: true));
-                break;
-            case RaftEffect.TakeCheckpoint e:
-                _apply.Tell(new CheckpointNeeded(e.Index));
-                break;
-            case RaftEffect.FetchCheckpoint e:
-                Fetch(e);
-                break;
-            case RaftEffect.EndFetch:
-                StopFetching();
-                break;
-            case RaftEffect.InstallCheckpoint e:
-                _settings.Checkpoints.InstallChanged(isUnderWay: true);
-                Context.Parent.Tell(new InstallCheckpoint(e.Manifest));
-                break;
-            case RaftEffect.LeaderMoving e:
-                ReportMove(e);
-                break;
-            case RaftEffect.CallArbiter e:
-                CallArbiter(e.Call);
-                break;
-            case RaftEffect.RemovedPeerIgnored e:
-                LogRemoved(e.Peer);
-                break;
-            case RaftEffect.Ignore e:
-                LogIgnored(e);
-                break;
-            default:
-                CarryOutRecovery(effect);
-                break;
+            read.Requester.Tell(new ReadIndexReady(read.RequestId, e.Index));
         }
+    }
+
+    private void EndRead(RaftEffect.RefuseRead e)
+    {
+        if (_reads.Remove(e.Context, out var read))
+        {
+            read.Requester.Tell(new ReadIndexRefused(read.RequestId, e.Reason));
+        }
+    }
+
+    private void RefuseProposals(RaftEffect.RefuseProposals e)
+    {
+        _proposalsRefused += e.Payloads.Length;
+        _proposer.Tell(new ProposalsRefused(e.Payloads, e.Reason));
+    }
+
+    private void Announce(RaftEffect.AnnounceLeadership e)
+    {
+        // A leader that returns after a false suspicion is no change.
+        _leaderChanges += e.Leader.IsNone || e.Term == _ledTerm ? 0 : 1;
+        _ledTerm = e.Leader.IsNone ? _ledTerm : e.Term;
+        Context.Parent.Tell(new LeadershipChanged(e.Leader, e.Term));
+    }
+
+    private void Install(RaftEffect.InstallCheckpoint e)
+    {
+        _settings.Checkpoints.InstallChanged(isUnderWay: true);
+        Context.Parent.Tell(new InstallCheckpoint(e.Manifest));
+    }
+
+    private void StopHeartbeats()
+    {
+        Timers.Cancel(HeartbeatTimer);
+        _heartbeats?.Dispose();
+        _status.PublishMatches([]);
+        _status.IsSendingCheckpoint = false;
     }
 
     private void StartHeartbeats()
     {
+        Timers.Cancel(ElectionTimer);
         var self = Self;
         _heartbeatAt = StateData.Now;
         _heartbeats = _settings.HeartbeatTimer?.Invoke(_settings.HeartbeatInterval, () => self.Tell(HeartbeatTick.Instance, ActorRefs.NoSender));

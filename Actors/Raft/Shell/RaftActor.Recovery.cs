@@ -21,46 +21,18 @@ internal sealed partial class RaftActor
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Escalate);
 
-    private void CarryOutRecovery(RaftEffect effect)
+    private void SaveIncarnations(RaftEffect.SaveIncarnations e)
     {
-        switch (effect)
-        {
-            case RaftEffect.ArmProbeTimer e:
-                Timers.StartSingleTimer(ProbeTimer, ProbeTick.Instance, e.Delay);
-                break;
-            case RaftEffect.SaveIncarnations e:
-                _incarnationWriter ??= Context.ActorOf(
-                    IncarnationWriterActor.Props(_settings.Incarnations!).WithDispatcher(CheckpointActor.Dispatcher), "incarnations");
-                _incarnationWriter.Tell(new SaveIncarnationTable(e.Table));
-                break;
-            case RaftEffect.PeerRejected e:
-                LogRejected(e);
-                break;
-            case RaftEffect.UnlistedPeerIgnored e:
-                LogUnlisted(e);
-                break;
-            case RaftEffect.RecoveryStarted e:
-                _log.Warning(CorruptionProblems.Recovers(e.Reason).Line);
-                break;
-            case RaftEffect.RecoveryWaits e:
-                _log.Warning(CorruptionProblems.RecoveryWaits(e.For).Line);
-                break;
-            case RaftEffect.FormerDirectoryWaits:
-                _log.Warning(HistoryProblems.FormerDirectory().Line);
-                break;
-            case RaftEffect.LostQuorumWaits e:
-                _log.Warning(HistoryProblems.LostQuorum(e.Voters).Line);
-                break;
-            case RaftEffect.LogRecoveryCompleted e:
-                _log.Info("recovered the log up to index {0}, this member votes again", e.Index);
-                Context.Parent.Tell(new LogRecoveryCompleted(e.Index));
-                break;
-            case RaftEffect.StopForConflict e:
-                Context.Parent.Tell(new HistoryConflict(e.Peer, e.IsForked) { Leads = e.Leads });
-                break;
-            default:
-                throw new InvariantViolatedException($"effect {effect.GetType().Name} is not handled");
-        }
+        _incarnationWriter ??= Context.ActorOf(
+            IncarnationWriterActor.Props(_settings.Incarnations!).WithDispatcher(CheckpointActor.Dispatcher),
+            "incarnations");
+        _incarnationWriter.Tell(new SaveIncarnationTable(e.Table));
+    }
+
+    private void ReportRecovery(long index)
+    {
+        _log.Info("recovered the log up to index {0}, this member votes again", index);
+        Context.Parent.Tell(new LogRecoveryCompleted(index));
     }
 
     private void LogUnlisted(RaftEffect.UnlistedPeerIgnored ignored)
