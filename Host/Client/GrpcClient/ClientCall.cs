@@ -16,8 +16,6 @@ internal abstract class ClientCall : IHeaderReceiver
     private const int MessageHeaderSize = 5;
     private const string CutOff = "the stream ended without a status";
 
-    /// <summary>The memory for the next message. Unlike the other fields, any thread sets it.</summary>
-    private volatile byte[]? _granted;
     private bool _hasAsked;
     private byte[]? _adopted;
     private int _adoptedCount;
@@ -66,8 +64,11 @@ internal abstract class ClientCall : IHeaderReceiver
     /// <summary>Bytes received since the last credit of this stream, less those that were credited ahead.</summary>
     public int Uncredited { get; set; }
 
+    /// <summary>The memory for the next message. It is set under the gate, and taken by the reader.</summary>
+    public byte[]? Granted { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The stream gets no credit meanwhile, so the message that waits for memory cannot be complete.</summary>
-    public bool AwaitsMemory => _hasAsked && _granted is null;
+    public bool AwaitsMemory => _hasAsked && Granted is null;
 
     /// <summary>False when something, such as a deadline, may still refer to the object after its end.</summary>
     public bool Reusable { get; set; } = true;
@@ -246,12 +247,12 @@ internal abstract class ClientCall : IHeaderReceiver
             _ = AskAsync(length);
         }
 
-        if (_granted is not { } message)
+        if (Granted is not { } message)
         {
             return null;
         }
 
-        (_hasAsked, _granted) = (false, null);
+        (_hasAsked, Granted) = (false, null);
         return message;
     }
 
@@ -259,8 +260,8 @@ internal abstract class ClientCall : IHeaderReceiver
     {
         try
         {
-            _granted = await Connection.Options.Memory.TakeAsync(length, () => Ended).ConfigureAwait(false);
-            Connection.CreditAhead(this, length - Connection.Options.StreamWindowBytes);
+            byte[] message = await Connection.Options.Memory.TakeAsync(length, () => Ended).ConfigureAwait(false);
+            Connection.Grant(this, message);
         }
         catch (Exception failure)
         {

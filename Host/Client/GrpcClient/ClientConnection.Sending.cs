@@ -85,8 +85,8 @@ internal sealed partial class ClientConnection
         FlushUnlessDeferred();
     }
 
-    /// <summary>Lets the server send bytes that have their memory, and whatever credit is due.</summary>
-    public void CreditAhead(ClientCall call, int bytes)
+    /// <summary>Lets the server send the rest of a message that now has its memory.</summary>
+    public void Grant(ClientCall call, byte[] message)
     {
         lock (_gate)
         {
@@ -95,9 +95,10 @@ internal sealed partial class ClientConnection
                 return;
             }
 
-            int due = Math.Max(0, call.Uncredited);
-            AppendWindowUpdate(call.StreamId, due + bytes);
-            call.Uncredited -= due + bytes;
+            int bytes = Math.Max(0, call.Uncredited) + message.Length - Options.StreamWindowBytes;
+            call.Granted = message;
+            AppendWindowUpdate(call.StreamId, bytes);
+            call.Uncredited -= bytes;
         }
 
         FlushUnlessDeferred();

@@ -11,6 +11,9 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// </summary>
 internal sealed class ProxyMemory(TimeProvider time) : ResponseMemory
 {
+    /// <summary>A response of up to one large value overtakes those that wait, if it fits.</summary>
+    private const int OvertakingBytesMax = 2 << 20;
+
     private static readonly HeapShare Cache = new("Cached responses, and keys that the proxy owns", 1, 16)
     {
         BytesMax = 64 << 20,
@@ -24,6 +27,9 @@ internal sealed class ProxyMemory(TimeProvider time) : ResponseMemory
 
     private static readonly HeapShare Waiting = new("The first bytes of responses that wait", 1, 16);
 
+    /// <summary>A response that cannot wait is refused last, because its write has taken effect.</summary>
+    private static readonly HeapShare WithArrived = new("Everything, when a response has arrived whole", 13, 16);
+
     /// <summary>Free regions count against the limit too. At the limit, even small allocations fail.</summary>
     private static readonly HeapShare WithFreeRegions = new("Everything, and what the collector keeps", 7, 8);
 
@@ -32,18 +38,20 @@ internal sealed class ProxyMemory(TimeProvider time) : ResponseMemory
 
     private static readonly TimeSpan WaitPause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>For any of the waiting responses to get its memory. Stalled streams are ended much earlier.</summary>
+    /// <summary>For the queue to advance. Stalled streams are ended much earlier.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
     private readonly Lock _gate = new();
+
+    /// <summary>The lengths of the responses that wait, oldest first.</summary>
+    private readonly LinkedList<int> _queue = [];
 
     /// <summary>When a collection last freed too little.</summary>
     private long? _fullAt;
 
     /// <summary>What the last collection has left.</summary>
     private long _liveBytes;
-    private long _grantedAt;
-    private int _waiting;
+    private long _advancedAt;
 
     /// <summary>For each of the two caches.</summary>
     public static long CacheBytesMax => Cache.Of(HeapLimit.Bytes);
@@ -55,36 +63,24 @@ internal sealed class ProxyMemory(TimeProvider time) : ResponseMemory
     public bool IsScarce() => IsFullWithin(TimeSpan.FromSeconds(2));
 
     /// <exception cref="GrpcCallException">The response does not fit now.</exception>
-    public override byte[] Take(int length) => TryNew(length) ?? throw Busy();
+    public override byte[] Take(int length) => TryNew(length, WithArrived.Of(HeapLimit.Bytes) - length) ?? throw Busy();
 
     /// <exception cref="GrpcCallException">The response does not fit, or too many wait.</exception>
     public override async ValueTask<byte[]> TakeAsync(int length, Func<bool> hasCallEnded)
     {
         if (UsedMaxBefore(length) < 0)
         {
-            throw TooLarge(length);
+            throw Refusal($"a response of {length} bytes is too large for the gRPC proxy");
         }
 
-        var (response, since) = (TryNew(length), time.GetTimestamp());
-        if (response is not null)
-        {
-            return response;
-        }
-
+        var (place, since) = (new LinkedListNode<int>(length), time.GetTimestamp());
         try
         {
-            var waitingBytes = (long)Interlocked.Increment(ref _waiting) * Upstream.StreamWindowBytes;
-            while (waitingBytes <= Waiting.Of(HeapLimit.Bytes) && !hasCallEnded())
+            while (!hasCallEnded())
             {
-                if (TryNew(length) is { } granted)
+                if (TryInTurn(place, since) is { } granted)
                 {
-                    Volatile.Write(ref _grantedAt, time.GetTimestamp());
                     return granted;
-                }
-
-                if (time.GetElapsedTime(Math.Max(since, Volatile.Read(ref _grantedAt))) > Patience)
-                {
-                    throw TooLarge(length);
                 }
 
                 await Task.Delay(WaitPause, time);
@@ -94,26 +90,56 @@ internal sealed class ProxyMemory(TimeProvider time) : ResponseMemory
         }
         finally
         {
-            Interlocked.Decrement(ref _waiting);
+            lock (_gate)
+            {
+                place.List?.Remove(place);
+            }
         }
     }
 
     private static GrpcCallException Busy() => new(StatusCode.ResourceExhausted, Upstream.NoMemory);
 
-    private static GrpcCallException TooLarge(int length) => new(
-        StatusCode.ResourceExhausted,
-        $"a response of {length} bytes is too large for the gRPC proxy; read in pages, or give it more memory");
+    private static GrpcCallException Refusal(string cause)
+        => new(StatusCode.ResourceExhausted, $"{cause}; read in pages, or give it more memory");
 
     private static long UsedMaxBefore(int length)
         => WithResponses.Of(HeapLimit.Bytes) - length - Math.Min(length, LeftOver.Of(HeapLimit.Bytes));
 
-    private byte[]? TryNew(int length)
+    /// <summary>Large responses leave room for the oldest, which could otherwise wait for ever.</summary>
+    private byte[]? TryInTurn(LinkedListNode<int> place, long since)
+    {
+        lock (_gate)
+        {
+            var (length, oldest) = (place.Value, _queue.First ?? place);
+            var isOverdue = time.GetElapsedTime(Math.Max(since, _advancedAt)) > Patience;
+            var reserved = oldest == place || isOverdue || length <= OvertakingBytesMax ? 0 : oldest.Value;
+            if (TryNew(length, UsedMaxBefore(length) - reserved) is { } granted)
+            {
+                _advancedAt = oldest == place ? time.GetTimestamp() : _advancedAt;
+                return granted;
+            }
+
+            if (isOverdue)
+            {
+                throw Refusal($"the gRPC proxy has found no room for a response of {length} bytes");
+            }
+
+            if (place.List is null)
+            {
+                var hasPlace = (long)_queue.Count * Upstream.StreamWindowBytes < Waiting.Of(HeapLimit.Bytes);
+                _queue.AddLast(hasPlace ? place : throw Busy());
+            }
+
+            return null;
+        }
+    }
+
+    private byte[]? TryNew(int length, long usedMax)
     {
         lock (_gate)
         {
             var (used, last) = (GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo());
             var kept = last.TotalCommittedBytes - last.HeapSizeBytes + last.FragmentedBytes;
-            var usedMax = UsedMaxBefore(length);
             return (used <= usedMax && used + kept + length <= WithFreeRegions.Of(HeapLimit.Bytes)) || Collect(usedMax)
                 ? HeapLimit.NewBytes(length)
                 : null;

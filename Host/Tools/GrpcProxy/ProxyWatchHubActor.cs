@@ -41,7 +41,8 @@ internal sealed class ProxyWatchHubActor(
         switch (message)
         {
             case JoinWatch join: Join(join.Watcher); break;
-            case RejoinWatch rejoin: Rejoin(rejoin.Watcher); break;
+            case RejoinWatch(var paused) when _watchers.Contains(paused): Place(paused); break;
+            case RejoinWatch: break;
             case LeaveWatch leave: Leave(leave); break;
             case AskProgress ask: Ask(ask); break;
             case UpstreamResponse result: OnResponse(result); break;
@@ -80,14 +81,6 @@ internal sealed class ProxyWatchHubActor(
         watcher.Serial = ++_lastSerial;
         _watchers.Add(watcher);
         Place(watcher);
-    }
-
-    private void Rejoin(ProxyWatcher watcher)
-    {
-        if (_watchers.Contains(watcher) && !_places.ContainsKey(watcher))
-        {
-            Place(watcher);
-        }
     }
 
     private void Place(ProxyWatcher watcher)

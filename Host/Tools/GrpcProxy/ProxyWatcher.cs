@@ -15,7 +15,7 @@ internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest
     public long Id => id;
 
     /// <summary>The watched range, including the namespace prefix.</summary>
-    public KeyInterval Keys => new(Upstream.Key, Upstream.RangeEnd);
+    public KeyInterval Keys => Sharing.Keys;
 
     /// <summary>The start revision in the client's request; 0 for future events only.</summary>
     public long RequestedStart { get; } = request.StartRevision;
@@ -23,19 +23,12 @@ internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest
     /// <summary>Orders the watchers of a range by their arrival.</summary>
     public long Serial { get; set; }
 
-    /// <summary>What the cluster is asked for. It filters, so that the proxy need not read the events.</summary>
-    public WatchCreateRequest Upstream { get; } = new()
-    {
-        Key = keys.Key,
-        RangeEnd = keys.End,
-        PrevKv = request.PrevKv,
-        Filters = { Enum.GetValues<FilterType>().Where(request.Filters.Contains) },
-
-        // They advance the revision at which the watch resumes.
-        ProgressNotify = true,
-    };
-
-    public Sharing Sharing => new(Upstream, context.Identity, context.RequiresLeader);
+    public Sharing Sharing { get; } = new(
+        keys,
+        request.PrevKv,
+        (request.Filters.Contains(FilterType.Noput), request.Filters.Contains(FilterType.Nodelete)),
+        context.Identity,
+        context.RequiresLeader);
 
     public bool TakesFragments { get; } = request.Fragment;
 
@@ -51,5 +44,7 @@ internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest
     public bool WantsProgress(long revision) => _wantsProgress && revision >= RequestedStart && revision >= Next - 1;
 }
 
+/// <summary>Watchers that agree in this can share an upstream watch.</summary>
 /// <param name="RequiresLeader">Only such an upstream watch leaves an isolated member.</param>
-internal readonly record struct Sharing(WatchCreateRequest Request, string Identity, bool RequiresLeader);
+internal readonly record struct Sharing(
+    KeyInterval Keys, bool PrevKv, (bool NoPut, bool NoDelete) Filters, string Identity, bool RequiresLeader);

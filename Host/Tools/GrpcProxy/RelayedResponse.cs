@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ActorEtcd.Host.Server.Api.Grpc.Wire;
 using ActorEtcd.Wire;
 using Google.Protobuf;
@@ -16,18 +17,27 @@ internal readonly record struct RelayedResponse(WatchResponse Head, ReadOnlyMemo
 
     public long FirstRevision => RevisionOf(NextEvent(Events, out _));
 
-    /// <param name="lastRevision">That of the last event, or zero.</param>
-    public static RelayedResponse Parse(ReadOnlyMemory<byte> bytes, out long lastRevision)
+    /// <param name="filters">The events that they exclude are removed, in place.</param>
+    /// <param name="last">That of the last event before filtering, or zero.</param>
+    public static RelayedResponse Parse(ReadOnlyMemory<byte> bytes, (bool NoPut, bool NoDelete) filters, out long last)
     {
-        var (start, last) = (bytes.Length, ReadOnlyMemory<byte>.Empty);
-        for (var reader = new ProtoReader(bytes); reader.Seek(WatchResponse.EventsFieldNumber); last = reader.Bytes())
+        // The tag of an event has one byte.
+        var reader = new ProtoReader(bytes);
+        var start = reader.Seek(WatchResponse.EventsFieldNumber) ? reader.Position - 1 : bytes.Length;
+        var kept = start;
+        last = 0;
+        for (int at = start, size; at < bytes.Length; at += size)
         {
-            // The tag has one byte.
-            start = Math.Min(start, reader.Position - 1);
+            var change = NextEvent(bytes[at..], out size);
+            last = Math.Max(last, RevisionOf(change));
+            if (!(new ProtoFields(change).Bool(Event.TypeFieldNumber) ? filters.NoDelete : filters.NoPut))
+            {
+                bytes.Slice(at, size).CopyTo(MemoryMarshal.AsMemory(bytes[kept..]));
+                kept += size;
+            }
         }
 
-        lastRevision = RevisionOf(last);
-        return new(WatchResponse.Parser.ParseFrom(bytes.Span[..start]), bytes[start..]);
+        return new(WatchResponse.Parser.ParseFrom(bytes.Span[..start]), bytes[start..kept]);
     }
 
     /// <summary>Leaves out the events below a revision.</summary>

@@ -63,12 +63,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
                 await ReceiveAsync(Source);
                 return;
             }
-            catch (GrpcStatusException rejection) when (IsFinal(rejection.Status))
-            {
-                owner.Tell(new UpstreamRejected(this, rejection.Status));
-                return;
-            }
-            catch (GrpcStatusException failure)
+            catch (GrpcStatusException failure) when (!IsFinal(failure.Status))
             {
                 // Without memory, each attempt costs the member a read. Its store keeps the events meanwhile.
                 _failures += failure.Status.Code == StatusCode.ResourceExhausted ? 4 : 0;
@@ -79,7 +74,8 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             }
             catch (Exception failure)
             {
-                owner.Tell(new UpstreamRejected(this, new(StatusCode.Internal, failure.Message)));
+                var status = (failure as GrpcStatusException)?.Status ?? new(StatusCode.Internal, failure.Message);
+                owner.Tell(new UpstreamRejected(this, status));
                 return;
             }
 
@@ -107,8 +103,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
             {
                 await using var call = channel.Duplex(
                     Watch, cancellationToken: _stop.Token, metadata: from.Context.Metadata);
-                var create = new WatchCreateRequest(from.Upstream) { StartRevision = start };
-                await call.WriteAsync(new WatchRequest { CreateRequest = create }.ToByteArray());
+                await call.WriteAsync(CreateRequest(from, start).ToByteArray());
                 var first = await call.ReadAsync(_stop.Token);
                 if (start == 0 && !MissesNothing(WatchResponse.Parser.ParseFrom(first)))
                 {
@@ -134,6 +129,19 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         }
     }
 
+    // Progress notifications advance the resume revision, and so do the events that a filter would hide.
+    private static WatchRequest CreateRequest(ProxyWatcher from, long start) => new()
+    {
+        CreateRequest = new WatchCreateRequest
+        {
+            Key = from.Keys.Key,
+            RangeEnd = from.Keys.End,
+            StartRevision = start,
+            PrevKv = from.Sharing.PrevKv,
+            ProgressNotify = true,
+        },
+    };
+
     /// <summary>A watch without a start revision delivers every event after the revision of its first response.</summary>
     private bool MissesNothing(WatchResponse first)
         => first.Canceled || (first is { Created: true, Header.Revision: > 0 } && first.Header.Revision < _next);
@@ -141,13 +149,21 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
     /// <returns>Whether the watch goes on.</returns>
     private async Task<bool> DeliverAsync(byte[] encoded)
     {
-        var response = RelayedResponse.Parse(space.Out(encoded, WatchResponse.Descriptor), out var last);
+        var stripped = space.Out(encoded, WatchResponse.Descriptor);
+        var response = RelayedResponse.Parse(stripped, Source.Sharing.Filters, out var last);
         var (head, revision) = (response.Head, response.Head.Header?.Revision ?? 0);
         seen.Add(revision);
         var isLive = last > 0 ? last == revision
             : head.Created ? revision < _next
             : head is { Canceled: false, WatchId: not NoWatchId };
         var next = last > 0 ? Math.Max(_next, last + 1) : WatchSession.NextAfter(head, _next);
+        if (last > 0 && response.Events.IsEmpty)
+        {
+            // The hub would take the rest for a progress notification.
+            _next = next;
+            return true;
+        }
+
         var handled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         owner.Tell(new UpstreamResponse(this, response, next, isLive, handled));
         (_next, _failures) = (next, 0);

@@ -15,8 +15,7 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 /// <param name="account">Without room in this budget, the queue takes one response at a time.</param>
 internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? account = null)
 {
-    private const long HighBytes = 4 << 20;
-    private const long LowBytes = 1 << 20;
+    private const long HighBytes = 4 << 20, LowBytes = 1 << 20, SmallBytes = 64 << 10;
 
     /// <summary>What a queued response takes beside its events.</summary>
     private const int HeadBytes = 128;
@@ -28,10 +27,9 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
     private readonly HashSet<ProxyWatcher> _parked = [];
     private readonly BufferCharge _charge = new(account);
 
-    /// <summary>The memory of the newest events in the queue. Further watchers of the stream get them for nothing.</summary>
+    /// <summary>The memory of the newest events in the queue, which is counted once for all watchers.</summary>
     private byte[]? _newest;
-    private long _heldBytes;
-    private long _resumeAt;
+    private long _heldBytes, _writtenBytes, _resumeAt;
     private bool _isComplete;
 
     public UnreadResponses Responses { get; } = new();
@@ -43,8 +41,8 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
         lock (_gate)
         {
             var size = HeadBytes + (events.Array == _newest ? 0 : events.Array!.LongLength);
-            var (held, isFull) = (_heldBytes + size, _heldBytes >= HighBytes && size > HeadBytes);
-            if (isFull || _isComplete || (!_charge.TrySetSpare(held) && _heldBytes > 0 && size > HeadBytes))
+            var (held, isFull) = (_heldBytes + size, _heldBytes >= HighBytes);
+            if (_isComplete || ((isFull || !TryCharge(held)) && _heldBytes > 0 && size > HeadBytes))
             {
                 _resumeAt = isFull ? LowBytes : 0;
                 _parked.Add(watcher);
@@ -65,16 +63,12 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
 
     public ValueTask<bool> WaitAsync(CancellationToken cancellation) => _responses.Reader.WaitToReadAsync(cancellation);
 
+    /// <summary>The previous response has been written by now, and counts no longer.</summary>
     public bool TryRead(out RelayedResponse response)
     {
-        if (!_responses.Reader.TryRead(out var next))
-        {
-            response = default;
-            return false;
-        }
-
+        var hasNext = _responses.Reader.TryRead(out var next);
         response = next.Response;
-        if (response.Events.IsEmpty)
+        if (hasNext && response.Events.IsEmpty)
         {
             Responses.Remove();
         }
@@ -82,7 +76,7 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
         ProxyWatcher[] resumed = [];
         lock (_gate)
         {
-            _heldBytes -= next.Size;
+            (_heldBytes, _writtenBytes) = (_heldBytes - _writtenBytes, next.Size);
             _newest = _heldBytes == 0 ? null : _newest;
             _charge.Set(Math.Min(_charge.Bytes, _heldBytes));
             if (_heldBytes <= _resumeAt && _parked.Count > 0)
@@ -97,7 +91,7 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
             rejoin(watcher);
         }
 
-        return true;
+        return hasNext;
     }
 
     public void Complete()
@@ -112,4 +106,8 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
 
     /// <summary>Fails the stream, so that the client reconnects and resumes.</summary>
     public void Fail(GrpcStatus status) => _responses.Writer.TryComplete(status.ToException());
+
+    // Queues must not fill half of the budget, because paused clients would then lose their streams.
+    private bool TryCharge(long bytes)
+        => (bytes <= SmallBytes || account?.HasSpareRoom(account.LargestBuffer) != false) && _charge.TrySetSpare(bytes);
 }

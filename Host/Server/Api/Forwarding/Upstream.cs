@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using ActorEtcd.Host.Client.EtcdClient;
 using ActorEtcd.Host.Client.Grpc;
 using ActorEtcd.Host.Client.GrpcClient;
@@ -14,8 +15,12 @@ internal sealed class Upstream : IAsyncDisposable
     /// <summary>A read with this refusal is repeated. A write has taken effect.</summary>
     public const string NoMemory = "the gRPC proxy has no memory left for the response; give it more";
 
-    /// <summary>What a call can receive unasked. A larger message waits at the member for its memory.</summary>
-    public const int StreamWindowBytes = 64 << 10;
+    /// <summary>
+    /// What a call can receive unasked, and a stream in one round trip. A larger message waits at the member for its
+    /// memory. Buffers grow in powers of two.
+    /// </summary>
+    public static readonly int StreamWindowBytes =
+        1 << int.Clamp(BitOperations.Log2((ulong)HeapLimit.Bytes / 3072), min: 16, max: 20);
 
     private static readonly TimeSpan ReachWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(25);

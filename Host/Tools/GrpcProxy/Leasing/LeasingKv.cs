@@ -42,19 +42,11 @@ internal sealed class LeasingKv(
             : await kv.RangeAsync(request, context);
     }
 
-    public async Task<ReadOnlyMemory<byte>> PutAsync(PutRequest request, CallContext context)
-    {
-        var response = await WriteAsync(
-            new RequestOp { RequestPut = request }, [new KeyInterval(request.Key, ByteString.Empty)], context);
-        return new PutResponse(response.Responses[0].ResponsePut) { Header = response.Header }.ToByteArray();
-    }
+    public Task<ReadOnlyMemory<byte>> PutAsync(PutRequest request, CallContext context)
+        => WriteAsync(new() { RequestPut = request }, [new(request.Key, ByteString.Empty)], context);
 
-    public async Task<ReadOnlyMemory<byte>> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
-    {
-        var response = await WriteAsync(
-            new RequestOp { RequestDeleteRange = request }, [new KeyInterval(request.Key, request.RangeEnd)], context);
-        return new DeleteRangeResponse(response.Responses[0].ResponseDeleteRange) { Header = response.Header }.ToByteArray();
-    }
+    public Task<ReadOnlyMemory<byte>> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
+        => WriteAsync(new() { RequestDeleteRange = request }, [new(request.Key, request.RangeEnd)], context);
 
     public async Task<ReadOnlyMemory<byte>> TxnAsync(TxnRequest request, CallContext context)
     {
@@ -82,8 +74,7 @@ internal sealed class LeasingKv(
             return await kv.TxnAsync(request, context);
         }
 
-        var response = await WriteAsync(new RequestOp { RequestTxn = request }, written, context);
-        return new TxnResponse(response.Responses[0].ResponseTxn) { Header = response.Header }.ToByteArray();
+        return await WriteAsync(new RequestOp { RequestTxn = request }, written, context);
     }
 
     // The proxy cannot check permissions, so an authenticated call suspends leasing to keep cached values from leaking between users.
@@ -156,7 +147,8 @@ internal sealed class LeasingKv(
     }
 
     /// <summary>Performs a write, first revoking other proxies' ownership of its keys and waiting for their release.</summary>
-    private async Task<TxnResponse> WriteAsync(RequestOp operation, IReadOnlyList<KeyInterval> keys, CallContext context)
+    private async Task<ReadOnlyMemory<byte>> WriteAsync(
+        RequestOp operation, IReadOnlyList<KeyInterval> keys, CallContext context)
     {
         if (!context.IsAnonymous)
         {
@@ -176,10 +168,10 @@ internal sealed class LeasingKv(
                 context.Cancellation.ThrowIfCancellationRequested();
                 var begun = table.Begin(written, ownRanges);
                 var attempt = new GuardedWrite(operation, written, begun, ownRanges, seen.Newest, leasingKeys);
-                var response = await SendAsync(attempt, begun, context);
+                var (response, own) = await SendAsync(attempt, begun, context);
                 if (response.Succeeded)
                 {
-                    return response;
+                    return own;
                 }
 
                 await ResolveConflictsAsync([.. attempt.Found(response)], begun, ownRanges, context);
@@ -191,13 +183,12 @@ internal sealed class LeasingKv(
         }
     }
 
-    private async Task<TxnResponse> SendAsync(GuardedWrite attempt, WriteInProgress begun, CallContext context)
+    private async Task<WrappedResponse> SendAsync(GuardedWrite attempt, WriteInProgress begun, CallContext context)
     {
-        TxnResponse response;
+        WrappedResponse wrapped;
         try
         {
-            var encoded = await kv.TxnAsync(attempt.Request, context, mayRepeat: false);
-            response = TxnResponse.Parser.ParseFrom(encoded.Span);
+            wrapped = WrappedResponse.Parse(await kv.TxnAsync(attempt.Request, context, mayRepeat: false));
         }
         catch (GrpcStatusException rejection) when (IsRefusal(rejection.Status.Code))
         {
@@ -215,11 +206,12 @@ internal sealed class LeasingKv(
             throw;
         }
 
+        var response = wrapped.Guard;
         Volatile.Write(ref _header, response.Header);
         if (!response.Succeeded)
         {
             KeepAll(begun);
-            return response;
+            return wrapped;
         }
 
         foreach (var (owned, pair) in attempt.Left(response))
@@ -230,7 +222,7 @@ internal sealed class LeasingKv(
             }
         }
 
-        return response;
+        return wrapped;
     }
 
     private void KeepAll(WriteInProgress begun)

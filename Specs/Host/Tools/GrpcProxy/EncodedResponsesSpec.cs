@@ -1,6 +1,7 @@
 using ActorEtcd.Host.Protos.Etcdserverpb;
 using ActorEtcd.Host.Protos.Mvccpb;
 using ActorEtcd.Host.Tools.GrpcProxy;
+using ActorEtcd.Host.Tools.GrpcProxy.Leasing;
 using ActorEtcd.Specs.Support;
 using Google.Protobuf;
 using Xunit;
@@ -31,7 +32,7 @@ public sealed class EncodedResponsesSpec
         var (stored, expected) = (ChangesOf(new Random(seed), "app/"), ChangesOf(new Random(seed), ""));
         var stripped = new KeyNamespace("app/").Out(stored.ToByteArray(), WatchResponse.Descriptor);
 
-        var response = RelayedResponse.Parse(stripped, out var last);
+        var response = RelayedResponse.Parse(stripped, filters: default, out var last);
 
         Assert.Equal(expected.Events[^1].Kv.ModRevision, last);
         Assert.Equal(new WatchResponse { Header = expected.Header, WatchId = 7 }, response.Head);
@@ -50,6 +51,40 @@ public sealed class EncodedResponsesSpec
         }
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void Filter_removes_its_events_but_not_their_revision(bool noPut, bool noDelete)
+    {
+        var stored = ChangesOf(new Random(1), "");
+
+        var response = RelayedResponse.Parse(stored.ToByteArray(), (noPut, noDelete), out var last);
+
+        Assert.Equal(stored.Events[^1].Kv.ModRevision, last);
+        Assert.Equal(
+            stored.Events.Where(one => one.Type == Event.Types.EventType.Put ? !noPut : !noDelete),
+            Decoded(response).Events);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Leased_write_gets_its_own_response_with_the_outer_header(bool hasInnerHeader)
+    {
+        var own = TxnOf(new Random(1), "", depth: 1);
+        own.Header = hasInnerHeader ? own.Header : null;
+        var whole = TxnOf(new Random(2), "", depth: 0);
+        whole.Header = new() { ClusterId = ulong.MaxValue, MemberId = 3, Revision = 77, RaftTerm = 2 };
+        whole.Responses.Insert(0, new() { ResponseTxn = own });
+
+        var (guard, encoded) = WrappedResponse.Parse(whole.ToByteArray());
+
+        Assert.Equal(new TxnResponse(own) { Header = whole.Header }.ToByteArray(), encoded.ToArray());
+        whole.Responses[0] = new();
+        Assert.Equal(whole, guard);
+    }
+
     private static WatchResponse Decoded(RelayedResponse response)
     {
         byte[] bytes = [.. response.Pieces().SelectMany(static piece => piece.ToArray())];
@@ -63,6 +98,7 @@ public sealed class EncodedResponsesSpec
         for (var revision = 2; response.Events.Count < 120; revision += random.Next(3))
         {
             var change = new Event { Kv = PairOf(random, prefix) };
+            change.Type = random.Next(3) == 0 ? Event.Types.EventType.Delete : Event.Types.EventType.Put;
             change.PrevKv = random.Next(2) == 0 ? PairOf(random, prefix) : null;
             change.Kv.ModRevision = revision;
             change.Kv.Value = response.Events.Count % 20 > 0 ? change.Kv.Value : ByteString.CopyFrom(new byte[400_000]);

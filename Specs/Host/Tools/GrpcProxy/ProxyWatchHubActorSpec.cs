@@ -39,7 +39,7 @@ public sealed class ProxyWatchHubActorSpec : LongTimeoutTestKit
     }
 
     [Fact]
-    public void Watches_are_shared_only_if_the_cluster_would_send_them_the_same()
+    public void Watches_are_shared_only_if_they_get_the_same_events()
     {
         var (noPut, noDelete) = (FilterType.Noput, FilterType.Nodelete);
         ProxyWatcher[] distinct =
@@ -54,6 +54,21 @@ public sealed class ProxyWatchHubActorSpec : LongTimeoutTestKit
         Assert.Distinct(distinct.Select(static watcher => watcher.Sharing));
         Assert.Equal(distinct[0].Sharing, WatcherOf(new() { Fragment = true, StartRevision = 5, WatchId = 3 }).Sharing);
         Assert.Equal(distinct[3].Sharing, WatcherOf(new() { Filters = { noPut, noPut } }).Sharing);
+    }
+
+    [Fact]
+    public void Outbox_counts_a_response_until_it_is_written_and_shared_events_once()
+    {
+        List<ProxyWatcher> resumed = [];
+        var outbox = new WatchOutbox(resumed.Add);
+        var (watcher, large) = (WatcherOf(new()), new RelayedResponse(new(), new byte[5 << 20]));
+
+        Assert.True(outbox.TryPost(watcher, large) && outbox.TryPost(watcher, large));
+        Assert.True(outbox.TryRead(out _));
+        Assert.False(outbox.TryPost(watcher, new(new(), new byte[1])));
+        Assert.Empty(resumed);
+        Assert.True(outbox.TryRead(out _));
+        Assert.Equal([watcher], resumed);
     }
 
     private static ProxyWatcher WatcherOf(WatchCreateRequest request, bool requiresLeader = false)

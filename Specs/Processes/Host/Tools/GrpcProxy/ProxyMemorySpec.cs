@@ -66,6 +66,28 @@ public sealed class ProxyMemorySpec
         Assert.Equal(ListOf(Large, 100).CalculateSize(), await ListAsync(client, Large, 100));
     });
 
+    [Fact]
+    public Task Large_revision_gets_its_turn_while_others_keep_listing()
+        => WithProxyAsync([], async client =>
+        {
+            using var watched = new CancellationTokenSource();
+            var listing = Enumerable.Range(0, 12).Select(async _ =>
+            {
+                while (!watched.IsCancellationRequested)
+                {
+                    await ListAsync(client, Large, 20);
+                }
+            }).ToArray();
+
+            await ListAsync(client, Large, 20);
+            var revision = WatchAsync(client, Large, 100);
+            await Task.WhenAny([revision, .. listing]);
+            await watched.CancelAsync();
+
+            await Task.WhenAll(listing);
+            Assert.Equal(ChangesOf(Large, 100).CalculateSize(), (await revision).Length);
+        });
+
     [Theory]
     [InlineData("")]
     [InlineData("app/")]
