@@ -1,8 +1,12 @@
 using System.Text.Json;
+using ActorEtcd.Host.Client.GrpcClient;
+using ActorEtcd.Host.Protos.Etcdserverpb;
+using ActorEtcd.Host.Tools.Bench;
 using ActorEtcd.Specs.Host.Server;
 using ActorEtcd.Specs.Processes.Host.Server;
 using ActorEtcd.Specs.Processes.Support;
 using ActorEtcd.Specs.Support;
+using Google.Protobuf;
 using Xunit;
 
 namespace ActorEtcd.Specs.Processes.Host.Tools.Cli;
@@ -38,6 +42,21 @@ public sealed class BenchSpec : IDisposable
         JsonElement result = await RunAsync($"127.0.0.1:{_node.ClientPort}", "watch-latency", "--streams", "4", "--warmup", "10");
 
         Assert.True(result.GetProperty("after_response_ms_p50").GetDouble() < result.GetProperty("latency_ms_p50").GetDouble(), result.ToString());
+    }
+
+    [Fact]
+    public async Task Write_that_was_not_sent_passes_a_dead_endpoint_and_is_applied_once()
+    {
+        await using ServerRun server = await _node.ServeAsync();
+        string endpoints = $"127.0.0.1:{_node.ClientPort},127.0.0.1:{FreePorts.Next()}";
+        await using var connection = await BenchConnection.OpenAsync(
+            BenchOptions.Parse(["put", "--endpoints", endpoints]), number: 0);
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8("a") };
+        long before = (await connection.CallAsync(EtcdMethods.Put, put)).Header.Revision;
+
+        connection.Channel.Close();
+
+        Assert.Equal(before + 1, (await connection.CallAsync(EtcdMethods.Put, put)).Header.Revision);
     }
 
     [Fact]
