@@ -73,6 +73,7 @@ public sealed class AvailabilitySimulationSpec
         world.Latency = TimeSpan.FromMilliseconds(isNetworkSlow ? Pick(random, LatencyMilliseconds) : 0);
         world.Trace($"messages take {world.Latency}");
         cluster.Run(seconds: 0.2);
+        var term = leader.State!.Term;
         leader.Crash();
         if (random.Next(2) == 0)
         {
@@ -83,8 +84,8 @@ public sealed class AvailabilitySimulationSpec
         var flush = cluster.All.Select(cluster.FlushOf).Where(double.IsFinite).Max();
         var round = 1 + flush + (2 * world.Latency.TotalSeconds);
         var rounds = preVote && !isNetworkSlow ? 8 : 50;
-        var (start, committed) = (world.Now, world.Invariants.CommitMax);
-        while (world.Invariants.CommitMax == committed)
+        var start = world.Now;
+        while (!cluster.All.Any(member => cluster[member].State?.Log is { } log && log.TermAt(log.CommitIndex) > term))
         {
             world.Check((world.Now - start).TotalSeconds < rounds * round, "the election does not end");
             cluster.Run(seconds: 0.1);
