@@ -231,28 +231,24 @@ internal sealed class Session : IAsyncDisposable
     private async Task KeepAliveAsync()
     {
         var interval = Min(_options.RenewalInterval, Ttl / 3);
-        var isRetry = false;
         while (IsActive && await Time.TryDelayAsync(interval - SinceRenewal, _lost.Token).ConfigureAwait(false))
         {
             try
             {
-                // A first attempt may wait for a frozen leader, and must leave time to connect and log in elsewhere.
-                // A retry is more patient, in case the cluster is only slow.
-                await RenewAsync(Min(Ttl / (isRetry ? 3 : 5), RequestTimeout)).ConfigureAwait(false);
-                isRetry = false;
+                await RenewAsync().ConfigureAwait(false);
             }
             catch (Exception)
             {
                 // Whatever the failure, the lease is valid until the deadline, and the next attempt may succeed.
-                isRetry = true;
                 await Time.DelayAsync(Delays.Retry, _lost.Token).ConfigureAwait(false);
             }
         }
     }
 
-    private async Task RenewAsync(TimeSpan timeout)
+    private async Task RenewAsync()
     {
         Lost.ThrowIfCancellationRequested();
+        var timeout = Min(Ttl / 3, RequestTimeout);
         var sentAt = Time.GetTimestamp();
         var ttl = TimeSpan.FromSeconds(await _store.RenewAsync(Lease, timeout, _lost.Token).ConfigureAwait(false));
         if (ttl <= TimeSpan.Zero || !await ConditionHoldsAsync(timeout).ConfigureAwait(false))

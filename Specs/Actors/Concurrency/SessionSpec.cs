@@ -83,21 +83,6 @@ public sealed class SessionSpec
     }
 
     [Fact]
-    public async Task First_attempt_to_renew_leaves_time_for_a_failover_and_its_retry_waits_longer()
-    {
-        var clock = new SkewedClock(slowdown: 1000);
-        var options = new SessionOptions(clock) { RenewalInterval = TimeSpan.FromMilliseconds(1) };
-        await using var session = await Session.OpenAsync(
-            _store, TimeSpan.FromSeconds(30), options, CancellationToken.None);
-
-        (await _store.NextRenewalAsync()).SetException(new TimeoutException());
-        (await _store.NextRenewalAsync()).SetResult(30);
-        await _store.NextRenewalAsync();
-
-        Assert.Equal([6, 10, 6], _store.Timeouts.Select(static timeout => timeout.TotalSeconds));
-    }
-
-    [Fact]
     public async Task Slow_grant_is_renewed_before_the_session_starts()
     {
         _store.Granting = () => Advance(40);
@@ -136,8 +121,6 @@ public sealed class SessionSpec
 
         public Action? Revoking { get; set; }
 
-        public List<TimeSpan> Timeouts { get; } = [];
-
         public Task<TaskCompletionSource<long>> NextRenewalAsync() => _renewals.Reader.ReadAsync().AsTask().WaitAsync(Timeout);
 
         public Task<LeaseGrantResult> GrantAsync(long ttlSeconds, CancellationToken cancellationToken)
@@ -149,7 +132,6 @@ public sealed class SessionSpec
         public Task<long> RenewAsync(LeaseId lease, TimeSpan timeout, CancellationToken cancellationToken)
         {
             var response = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-            Timeouts.Add(timeout);
             _renewals.Writer.TryWrite(response);
             return response.Task.WaitAsync(cancellationToken);
         }
