@@ -13,7 +13,7 @@ namespace ActorEtcd.Concurrency;
 internal sealed class KeyQueue(IKeyStore store, Bytes name)
 {
     private const int PageKeys = 500;
-    private const int JoinKeys = 16;
+    private const int JoinKeys = 16, JoinValueBytesMax = 1024;
 
     private readonly WatchRange _keys = KeysOf(name);
 
@@ -262,7 +262,9 @@ internal sealed class KeyQueue(IKeyStore store, Bytes name)
     {
         // A new key is first only if it is alone. That spares every member a search of the queue for its oldest key.
         // A short queue comes whole, and so shows the predecessor without a further read.
-        var some = new RangeRequest { Key = _keys.Start, RangeEnd = _keys.End, Limit = JoinKeys };
+        // One with large values would cost more than that read.
+        var limit = create.Value.Length <= JoinValueBytesMax ? JoinKeys : 1;
+        var some = new RangeRequest { Key = _keys.Start, RangeEnd = _keys.End, Limit = limit };
         var join = new TxnRequest(
             [new Compare(CompareResult.Equal, CompareTarget.Create, create.Key)],
             [create, some],
