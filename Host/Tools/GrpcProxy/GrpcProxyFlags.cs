@@ -26,7 +26,7 @@ internal static class GrpcProxyFlags
         new("discovery-srv", FlagKind.Text, "", Cluster, "DNS domain whose SRV records name the members."),
         new("discovery-srv-name", FlagKind.Text, "", Cluster, "Suffix of the service name in the SRV records."),
         new("insecure-discovery", FlagKind.Switch, "false", Cluster, "Accept SRV records of members without TLS."),
-        new("dial-keepalive-time", FlagKind.Duration, "0s", Cluster, "Idle time after which a member is pinged; 0 disables pings."),
+        new("dial-keepalive-time", FlagKind.Duration, "10s", Cluster, "Idle time after which a member is pinged; 0 disables pings."),
         new("dial-keepalive-timeout", FlagKind.Duration, "20s", Cluster, "Time to wait for a member's ping response."),
         new("permit-without-stream", FlagKind.Switch, "false", Cluster, "Send pings without open streams too."),
         new("max-send-bytes", FlagKind.Signed, "1572864", Cluster, "Maximum size of a message to the cluster in bytes; 0 means 2 GiB."),

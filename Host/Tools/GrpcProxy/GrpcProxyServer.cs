@@ -177,7 +177,8 @@ internal sealed class GrpcProxyServer : IAsyncDisposable
         var metrics = new ProxyMetrics(_registry);
         var seen = new RevisionsSeen();
         var passage = new CallForwarder(_upstream);
-        var hub = _system.ActorOf(Props.Create(() => new ProxyWatchHubActor(_upstream, _space, seen, metrics)), "watch");
+        var hub = _system.ActorOf(
+            Props.Create(() => new ProxyWatchHubActor(_upstream, _space, seen, metrics)), "watch");
         var access = new AnonymousAccess(_upstream, _space, TimeProvider.System);
         var leases = _space.IsWhole ? null : new NamespacedLeases(_upstream, _space, TimeProvider.System);
         new KvProxy(_upstream, KvOf(seen), access, leases, seen, metrics, _options.OrdersSerializableReads).Register(table, _space);

@@ -4,11 +4,11 @@ namespace ActorEtcd.Host.Tools.GrpcProxy;
 
 /// <summary>
 /// One client progress request. Once every watch of the stream has reported, it responds with their lowest revision. As in etcd, there
-/// is no response if a watch cannot report or starts above that revision. Thread-safe.
+/// is no response if a watch cannot report or starts above that revision. Only the hub calls it.
 /// </summary>
 internal sealed class ProgressRound(IEnumerable<ProxyWatcher> watchers, long atLeast, WatchOutbox outbox)
 {
-    private readonly Lock _gate = new();
+    private readonly long _creations = outbox.Creations;
     private readonly HashSet<ProxyWatcher> _missing = [.. watchers];
     private long _least = long.MaxValue;
     private long _highestStart;
@@ -19,19 +19,16 @@ internal sealed class ProgressRound(IEnumerable<ProxyWatcher> watchers, long atL
     /// <summary>Reports that all of a watch's events through the header's revision are in the outbox.</summary>
     public void Tell(ProxyWatcher watcher, ResponseHeader header)
     {
-        lock (_gate)
+        if (!_missing.Remove(watcher))
         {
-            if (!_missing.Remove(watcher))
-            {
-                return;
-            }
+            return;
+        }
 
-            _least = Math.Min(_least, header.Revision);
-            _highestStart = Math.Max(_highestStart, watcher.RequestedStart);
-            if (_missing.Count == 0 && _least >= _highestStart)
-            {
-                outbox.Post(new() { Header = new(header) { Revision = _least }, WatchId = UpstreamWatch.NoWatchId });
-            }
+        _least = Math.Min(_least, header.Revision);
+        _highestStart = Math.Max(_highestStart, watcher.RequestedStart);
+        if (_missing.Count == 0 && _least >= _highestStart)
+        {
+            outbox.PostProgress(new(header) { Revision = _least }, _creations);
         }
     }
 }

@@ -191,6 +191,7 @@ internal sealed class ProxyWatchHubActor(
             foreach (var (watcher, round) in shared.PendingProgress.Where(ask => ask.Value.AtLeast <= response.Header.Revision).ToArray())
             {
                 shared.PendingProgress.Remove(watcher);
+                watcher.Progress = shared.IsLive ? response.Header.Revision : watcher.Progress;
                 round.Tell(watcher, response.Header);
             }
         }
@@ -237,6 +238,7 @@ internal sealed class ProxyWatchHubActor(
         foreach (var watcher in shared.Receivers)
         {
             _places.Remove(watcher);
+            watcher.Next = shared.IsLive ? watcher.Next : Math.Max(watcher.Next, watcher.Progress + 1);
             if (response.CompactRevision > 0 && watcher.Next >= response.CompactRevision)
             {
                 Place(watcher);
@@ -265,8 +267,7 @@ internal sealed class ProxyWatchHubActor(
                 watcher.Outbox.Fail(refused.Status);
             }
 
-            var reason = $"rpc error: code = {refused.Status.Code} desc = {refused.Status.Message}";
-            Cancel(shared, new WatchResponse { Canceled = true, CancelReason = reason });
+            Cancel(shared, new WatchResponse { Canceled = true, CancelReason = WatchStream.ReasonOf(refused.Status) });
         }
     }
 

@@ -14,9 +14,6 @@ internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest
 
     public long Id => id;
 
-    /// <summary>The watched range, including the namespace prefix.</summary>
-    public KeyInterval Keys => Sharing.Keys;
-
     /// <summary>The start revision in the client's request; 0 for future events only.</summary>
     public long RequestedStart { get; } = request.StartRevision;
 
@@ -40,11 +37,15 @@ internal sealed class ProxyWatcher(long id, KeyInterval keys, WatchCreateRequest
     /// <summary>The cursor: the first revision not yet sent.</summary>
     public required long Next { get; set; }
 
+    /// <summary>From a progress request. Only a reconnection uses it, as etcd 3.4 may send it before events.</summary>
+    public long Progress { get; set; }
+
     /// <summary>A shared upstream watch may be behind this one, whose client would then resume too early.</summary>
     public bool WantsProgress(long revision) => _wantsProgress && revision >= RequestedStart && revision >= Next - 1;
 }
 
 /// <summary>Watchers that agree in this can share an upstream watch.</summary>
+/// <param name="Keys">With the namespace's prefix.</param>
 /// <param name="RequiresLeader">Only such an upstream watch leaves an isolated member.</param>
 internal readonly record struct Sharing(
     KeyInterval Keys, bool PrevKv, (bool NoPut, bool NoDelete) Filters, string Identity, bool RequiresLeader);

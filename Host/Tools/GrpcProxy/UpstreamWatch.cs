@@ -21,6 +21,8 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
     /// <summary>The watch ID of stream-wide responses.</summary>
     public const long NoWatchId = -1;
 
+    private const int RefusalsMax = 15;
+
     private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     private static readonly GrpcMethod<ReadOnlyMemory<byte>, byte[]> Watch =
@@ -28,7 +30,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
 
     private readonly CancellationTokenSource _stop = new();
     private long _next = source.Next;
-    private int _failures;
+    private int _failures, _refusals;
     private DuplexCall<ReadOnlyMemory<byte>, byte[]>? _call;
     private ProxyWatcher _source = source;
 
@@ -84,10 +86,10 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
         }
     }
 
-    // A response that is too large would be so again, and the watch would stay silent.
-    private static bool IsFinal(GrpcStatus status) => Refusals.IsLoginEnded(status)
-        || (status.Code == StatusCode.ResourceExhausted
-            && status.Message != Upstream.NoMemory && status.Message != EtcdErrors.TooManyRequests.Message)
+    // The watch would stay silent with a response that is too large, or with members that stay full.
+    private bool IsFinal(GrpcStatus status) => Refusals.IsLoginEnded(status)
+        || (status.Code == StatusCode.ResourceExhausted && status.Message != Upstream.NoMemory
+            && (status.Message != EtcdErrors.TooManyRequests.Message || _refusals++ >= RefusalsMax))
         || status.Code is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument
             or StatusCode.FailedPrecondition or StatusCode.Unimplemented;
 
@@ -134,8 +136,8 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
     {
         CreateRequest = new WatchCreateRequest
         {
-            Key = from.Keys.Key,
-            RangeEnd = from.Keys.End,
+            Key = from.Sharing.Keys.Key,
+            RangeEnd = from.Sharing.Keys.End,
             StartRevision = start,
             PrevKv = from.Sharing.PrevKv,
             ProgressNotify = true,
@@ -166,7 +168,7 @@ internal sealed class UpstreamWatch(Upstream upstream, KeyNamespace space, Revis
 
         var handled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         owner.Tell(new UpstreamResponse(this, response, next, isLive, handled));
-        (_next, _failures) = (next, 0);
+        (_next, _failures, _refusals) = (next, 0, 0);
         await handled.Task.WaitAsync(_stop.Token);
         return !head.Canceled;
     }

@@ -29,36 +29,50 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
 
     /// <summary>The memory of the newest events in the queue, which is counted once for all watchers.</summary>
     private byte[]? _newest;
-    private long _heldBytes, _writtenBytes, _resumeAt;
+    private long _heldBytes, _writtenBytes, _resumeAt, _newestRevision;
     private bool _isComplete;
 
     public UnreadResponses Responses { get; } = new();
+
+    /// <summary>The number of create requests that have been answered.</summary>
+    public long Creations { get; private set; }
 
     /// <summary>Enqueues events. If the outbox is full, pauses the watcher and returns false.</summary>
     public bool TryPost(ProxyWatcher watcher, RelayedResponse response)
     {
         MemoryMarshal.TryGetArray(response.Events, out var events);
-        lock (_gate)
+        using var entered = _gate.EnterScope();
+        var size = HeadBytes + (events.Array == _newest ? 0 : events.Array!.LongLength);
+        var (held, isFull) = (_heldBytes + size, _heldBytes >= HighBytes);
+        if (_isComplete || ((isFull || !TryCharge(held)) && _heldBytes > 0 && size > HeadBytes))
         {
-            var size = HeadBytes + (events.Array == _newest ? 0 : events.Array!.LongLength);
-            var (held, isFull) = (_heldBytes + size, _heldBytes >= HighBytes);
-            if (_isComplete || ((isFull || !TryCharge(held)) && _heldBytes > 0 && size > HeadBytes))
-            {
-                _resumeAt = isFull ? LowBytes : 0;
-                _parked.Add(watcher);
-                return false;
-            }
-
-            (_heldBytes, _newest) = (held, events.Array);
-            return _responses.Writer.TryWrite((response, size));
+            _resumeAt = isFull ? LowBytes : 0;
+            _parked.Add(watcher);
+            return false;
         }
+
+        (_heldBytes, _newest) = (held, events.Array);
+        _newestRevision = Math.Max(_newestRevision, response.Head.Header?.Revision ?? 0);
+        return _responses.Writer.TryWrite((response, size));
     }
 
     /// <summary>Enqueues a response without events, which is delivered even if the outbox is full.</summary>
     public void Post(WatchResponse response)
     {
+        using var entered = _gate.EnterScope();
+        Creations += response.Created ? 1 : 0;
         Responses.Add();
         _responses.Writer.TryWrite((new(response), 0));
+    }
+
+    /// <summary>Clients resume there, so none may follow a later event, or a watch that was not asked.</summary>
+    public void PostProgress(ResponseHeader header, long creations)
+    {
+        using var entered = _gate.EnterScope();
+        if (header.Revision >= _newestRevision && creations == Creations)
+        {
+            Post(new() { Header = header, WatchId = UpstreamWatch.NoWatchId });
+        }
     }
 
     public ValueTask<bool> WaitAsync(CancellationToken cancellation) => _responses.Reader.WaitToReadAsync(cancellation);
@@ -97,11 +111,9 @@ internal sealed class WatchOutbox(Action<ProxyWatcher> rejoin, ClientAccount? ac
     public void Complete()
     {
         _responses.Writer.TryComplete();
-        lock (_gate)
-        {
-            _isComplete = true;
-            _charge.Set(0);
-        }
+        using var entered = _gate.EnterScope();
+        _isComplete = true;
+        _charge.Set(0);
     }
 
     /// <summary>Fails the stream, so that the client reconnects and resumes.</summary>

@@ -16,20 +16,23 @@ internal sealed class WatchStream(
     private readonly Dictionary<long, ProxyWatcher> _watchers = [];
     private long _nextId;
 
+    public static string ReasonOf(GrpcStatus status) => $"rpc error: code = {status.Code} desc = {status.Message}";
+
     public ValueTask HandleAsync(WatchRequest request)
     {
         switch (request.RequestUnionCase)
         {
             case WatchRequest.RequestUnionOneofCase.CreateRequest:
                 return CreateAsync(request.CreateRequest);
-            case WatchRequest.RequestUnionOneofCase.CancelRequest:
-                Cancel(request.CancelRequest.WatchId);
+            case WatchRequest.RequestUnionOneofCase.CancelRequest
+                when _watchers.Remove(request.CancelRequest.WatchId, out var watcher):
+                Leave(watcher, isRequested: true);
                 return ValueTask.CompletedTask;
             case WatchRequest.RequestUnionOneofCase.ProgressRequest:
                 AskProgress();
                 return ValueTask.CompletedTask;
             default:
-                // An empty request is ignored, as in etcd.
+                // An empty request or an unknown ID is ignored, as in etcd.
                 return ValueTask.CompletedTask;
         }
     }
@@ -46,7 +49,7 @@ internal sealed class WatchStream(
 
     private void Leave(ProxyWatcher watcher, bool isRequested)
     {
-        account?.Add(ClientResource.Watchers, -WeightOf(watcher.Keys));
+        account?.Add(ClientResource.Watchers, -WeightOf(watcher.Sharing.Keys));
         hub.Tell(new LeaveWatch(watcher, isRequested));
     }
 
@@ -80,7 +83,7 @@ internal sealed class WatchStream(
 
         if (account?.TryAdmit(ClientResource.Watchers, WeightOf(keys)) == false)
         {
-            Refuse(EtcdErrors.TooManyRequests);
+            Refuse(ReasonOf(EtcdErrors.TooManyRequests));
             return;
         }
 
@@ -122,9 +125,10 @@ internal sealed class WatchStream(
             header.Revision = Math.Max(header.Revision, newest);
             return header;
         }
-        catch (GrpcStatusException rejection) when (rejection.Status.Code is StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.InvalidArgument)
+        catch (GrpcStatusException rejection) when (rejection.Status.Code is StatusCode.PermissionDenied
+            or StatusCode.Unauthenticated or StatusCode.InvalidArgument or StatusCode.ResourceExhausted)
         {
-            Refuse(rejection.Status);
+            Refuse(ReasonOf(rejection.Status));
             return null;
         }
     }
@@ -137,16 +141,6 @@ internal sealed class WatchStream(
             hub.Tell(new AskProgress(watcher, round));
         }
     }
-
-    private void Cancel(long id)
-    {
-        if (_watchers.Remove(id, out var watcher))
-        {
-            Leave(watcher, isRequested: true);
-        }
-    }
-
-    private void Refuse(GrpcStatus status) => Refuse($"rpc error: code = {status.Code} desc = {status.Message}");
 
     private void Refuse(string reason) => outbox.Post(new WatchResponse
     {

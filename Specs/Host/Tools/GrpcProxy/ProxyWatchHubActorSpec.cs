@@ -71,6 +71,23 @@ public sealed class ProxyWatchHubActorSpec : LongTimeoutTestKit
         Assert.Equal([watcher], resumed);
     }
 
+    [Theory]
+    [InlineData(5, false, true)]
+    [InlineData(6, false, false)]
+    [InlineData(5, true, false)]
+    public void Progress_follows_no_later_event_and_no_new_watch(long sent, bool isWatchCreated, bool isReported)
+    {
+        var watcher = WatcherOf(new());
+        var round = new ProgressRound([watcher], atLeast: 0, watcher.Outbox);
+        watcher.Outbox.TryPost(watcher, new(new() { Header = new() { Revision = sent } }, new byte[1]));
+        watcher.Outbox.Post(new() { Created = isWatchCreated });
+        Assert.True(watcher.Outbox.TryRead(out _) && watcher.Outbox.TryRead(out _));
+
+        round.Tell(watcher, new() { Revision = 5 });
+
+        Assert.Equal(isReported, watcher.Outbox.TryRead(out _));
+    }
+
     private static ProxyWatcher WatcherOf(WatchCreateRequest request, bool requiresLeader = false)
     {
         var keys = new KeyInterval(ByteString.CopyFromUtf8("k"), ByteString.Empty);
